@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import AfterValidator, Field, SecretStr
 
-from etcd_cluster.common.config_model import Kind, Malformed, Strict
+from etcd_cluster.common.config_model import FreeText, Kind, Malformed, Strict
 from etcd_cluster.config.types import Secret, pattern_check
 
 LONGEST_PASSWORD = 72  # etcd hashes it with bcrypt
@@ -40,6 +40,7 @@ KeyPrefix = Annotated[
         "remove the *: a prefix covers all keys that start with it",
     ),
     Kind("prefix"),
+    FreeText(),
 ]
 
 

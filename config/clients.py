@@ -4,7 +4,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
-from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.config_model import EmptyIsNotUnset, Strict
 from etcd_cluster.common.quantities import Seconds
 from etcd_cluster.config.accounts import ClientAccess, ClientPassword
 from etcd_cluster.config.adoption import ClusterId
@@ -30,7 +30,7 @@ class ClientConfig(Strict):
         description="`kubeadm`: the API servers on control plane nodes that kubeadm has set up or "
         "will set up ([kubernetes.md](kubernetes.md)). `plain`: any other client.",
     )
-    access: Annotated[ClientAccess | None, Effect.LIVE] = Field(
+    access: Annotated[ClientAccess | None, Effect.LIVE, EmptyIsNotUnset()] = Field(
         default=None,
         description="The permissions of the client: `all`, or prefixes to `read` and `write`. "
         "Required with `authentication: true`, and has no effect otherwise "

@@ -53,6 +53,7 @@ For complete examples, see `Pulumi.dev.yaml` and `Pulumi.hosts.yaml` in the repo
 
 Equivalent spellings are accepted too, for example `2 Gi`, `1h30m`, `v3.6.18`,
 or a single value instead of a list. Switching between them changes nothing on the hosts.
+A single value is split at commas, except a prefix or other free text.
 An ambiguous value, such as `2G`, is rejected with an error that shows both meanings.
 """
 LENGTHS = """\

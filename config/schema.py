@@ -2,9 +2,10 @@
 
 from typing import Annotated, Literal
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 
-from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.config_model import EmptyIsNotUnset, Malformed, Strict
+from etcd_cluster.config.addresses import Subnet
 from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
@@ -32,6 +33,17 @@ from etcd_cluster.etcd.settings import Settings
 Consent = Literal[
     "even_size", "many_members", "large_quota", "small_memory", "no_backups", "one_hypervisor"
 ]
+
+
+def require_networks(networks: tuple[Subnet, ...]) -> tuple[Subnet, ...]:
+    """Return the networks, or raise Malformed if there are none, which can mean nobody or all."""
+    if not networks:
+        raise Malformed(
+            "is empty, which can mean no address or every address",
+            "write [127.0.0.1/32] to admit only the members' hosts, "
+            "or remove this key to admit every address",
+        )
+    return networks
 
 
 class PortsConfig(Strict):
@@ -84,11 +96,14 @@ class Configuration(Strict):
         default=Ssh(),
         description="The SSH settings for members of kind ssh and for client hosts.",
     )
-    client_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
+    client_networks: Annotated[
+        tuple[HostSubnet, ...], AfterValidator(require_networks), EmptyIsNotUnset(), Effect.LIVE
+    ] = Field(
         default=(),
         description="The networks that may reach the client port, in addition to the members' "
-        "hosts. If not set or empty, any address can reach it. `[127.0.0.1/32]` admits only the "
-        "members' hosts. etcd always requires a client certificate.",
+        "hosts. If not set, any address can reach it. `[127.0.0.1/32]` admits only the "
+        "members' hosts, and an empty list is an error. etcd always requires a client "
+        "certificate.",
         examples=[["10.20.0.0/16"]],
     )
     metrics_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(

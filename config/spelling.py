@@ -6,6 +6,7 @@ from typing import Literal, get_args, get_origin
 
 from pydantic import SecretStr
 
+from etcd_cluster.common.config_model import EmptyIsNotUnset, FreeText
 from etcd_cluster.common.decoding import restore_text
 from etcd_cluster.common.quantities import BOOLEANS, WHOLE_NUMBER
 from etcd_cluster.config.schema_walk import (
@@ -13,6 +14,7 @@ from etcd_cluster.config.schema_walk import (
     field_below,
     is_container,
     is_model,
+    marks_of,
     shorthand_of,
     tag_field,
     variants,
@@ -23,7 +25,7 @@ def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapp
     """Return the mapping with each value converted to the form that its type expects.
 
     Empty optional mappings and lists are dropped: Pulumi passes a key that has only comments below
-    it as null or as an empty string.
+    it as null or as an empty string. Those marked `EmptyIsNotUnset` stay, for the validation.
     """
     if models := variants(annotation):
         tag = tag_field(next(iter(models.values())))
@@ -33,11 +35,14 @@ def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapp
     normalized = {}
     for key, value in mapping.items():
         field, value_type = field_below(annotation, key)
-        is_optional = field is not None and not field.is_required()
-        if value in (None, "") and is_optional and is_container(value_type):
-            continue
-        is_only_a_name = value in (None, "") and field is None and _has_only_defaults(value_type)
-        normalized[key] = {} if is_only_a_name else _normalize_value(value, value_type)
+        if value not in (None, ""):
+            normalized[key] = _normalize_value(value, value_type)
+        elif field is None:  # a name without keys
+            normalized[key] = {} if _has_only_defaults(value_type) else value
+        elif field.is_required() or not is_container(value_type):
+            normalized[key] = value
+        elif marks_of(field, EmptyIsNotUnset):
+            normalized[key] = {} if is_model(value_type) else []
     return normalized
 
 
@@ -54,7 +59,7 @@ def _normalize_value(value: object, annotation: object) -> object:
         return normalize_mapping(value, annotation)
     if get_origin(annotation) is tuple:
         entry_type = get_args(annotation)[0]
-        return [_normalize_value(entry, entry_type) for entry in _entries(value)]
+        return [_normalize_value(entry, entry_type) for entry in _entries(value, entry_type)]
     if get_origin(annotation) is Literal:
         return _normalize_choice(value, get_args(annotation))
     if not isinstance(value, str) or annotation is SecretStr:
@@ -69,9 +74,15 @@ def _normalize_value(value: object, annotation: object) -> object:
     return text
 
 
-def _entries(value: object) -> Collection[object]:
+def _is_free_text(annotation: object) -> bool:
+    """Return whether a comma in a value of this type is part of the value."""
+    return any(isinstance(mark, FreeText) for mark in get_args(annotation))
+
+
+def _entries(value: object, entry_type: object) -> Collection[object]:
     if isinstance(value, str):
-        return [entry for entry in value.split(",") if entry.strip() not in {"", "[]"}]
+        entries = [value] if _is_free_text(entry_type) else value.split(",")
+        return [entry for entry in entries if entry.strip() not in {"", "[]"}]
     if isinstance(value, list | tuple):
         return value
     return [value]

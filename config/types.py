@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, SecretStr
 
-from etcd_cluster.common.config_model import Kind, Malformed, file_validator
+from etcd_cluster.common.config_model import FreeText, Kind, Malformed, file_validator
 from etcd_cluster.common.decoding import restore_text
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.addresses import Address, Subnet, parse_address, parse_mac, parse_subnet
@@ -105,6 +105,7 @@ Text = Annotated[
         "is empty, has several lines, or starts or ends with a space",
         "correct the text, or remove the key",
     ),
+    FreeText(),
 ]
 Label = Annotated[
     str, pattern_check(LABEL, "is not a valid name", f"write {LABEL_FORM}"), NAME_KIND

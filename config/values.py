@@ -7,6 +7,7 @@ so equivalent spellings produce the same string.
 import hashlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import get_origin
 
 from pydantic import BaseModel, SecretStr
 from pydantic.fields import FieldInfo
@@ -14,7 +15,8 @@ from pydantic.fields import FieldInfo
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.namespace import Place
-from etcd_cluster.config.schema_walk import kind_of
+from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.schema_walk import kind_of, locate
 from etcd_cluster.config.spec import ClusterSpec
 
 ORDERED_LISTS = {"cipher_suites", "nameservers", "servers"}
@@ -127,6 +129,8 @@ def written_values(values: Values) -> tuple[dict[Place, object], list[Place]]:
             continue
         if value.is_secret or place == ("backup", "ca"):  # only its digest is known
             secrets.append(place)
+        elif value.text and get_origin(locate(Configuration, place).annotation) is tuple:
+            plain[place] = value.text.split(", ")
         else:
             plain[place] = value.text or "[]"
     for place, value in values.items():

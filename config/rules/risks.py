@@ -9,19 +9,10 @@ from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.versions import authentication_fault, known_fault
 
-EMPTY_NETWORKS = (
-    "client_networks is empty, which lets every address reach the client port. If you want that, "
-    "remove the key. To allow only the members' hosts, write [127.0.0.1/32]"
-)
-
 
 def risk_warnings(spec: ClusterSpec) -> list[str]:
-    """Return warnings for bugs of the release, missing compaction, an open port and other risks."""
-    warnings = [*_release_faults(spec), *compaction_warnings(spec), *unaccepted_risks(spec)]
-    configured = spec.configuration
-    if "client_networks" in configured.model_fields_set and not configured.client_networks:
-        warnings.append(EMPTY_NETWORKS)
-    return warnings
+    """Return warnings for bugs of the release, missing compaction and other risks."""
+    return [*_release_faults(spec), *compaction_warnings(spec), *unaccepted_risks(spec)]
 
 
 def _release_faults(spec: ClusterSpec) -> Iterator[str]:

@@ -26,6 +26,14 @@ class Kind:
     advice: str = ""  # follows the description of each key; the reference has it once
 
 
+class FreeText:
+    """Marks a type whose values can contain commas, so that one is never read as a list."""
+
+
+class EmptyIsNotUnset:
+    """Marks a key that allows everything if it is not set, so that an empty one is not ignored."""
+
+
 def file_validator(parse: Callable[[object], Any]) -> PlainValidator:
     """Return a validator that parses JSON input and passes Python values through unchanged."""
 

@@ -20,8 +20,8 @@ def spec_with(clients: dict[str, Any], **keys: Any) -> ClusterSpec:
 
 
 def test_other_spellings_mean_the_same() -> None:
-    typed = spec_with({"a": " ALL ", "b": {"read": "/a/, /b/", "write": " /c/"}}, authentication="Yes")
-    assert typed == spec_with({"a": {"all": True}, "b": {"read": ["/a/", "/b/"], "write": ["/c/"]}})
+    typed = spec_with({"a": " ALL ", "b": {"read": "/a/,b/", "write": " /c/"}}, authentication="Yes")
+    assert typed == spec_with({"a": {"all": True}, "b": {"read": ["/a/,b/"], "write": ["/c/"]}})
 
 
 def test_kubernetes_can_have_a_prefix_if_etcd_compacts() -> None:

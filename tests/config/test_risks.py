@@ -67,10 +67,16 @@ def test_thinning_needs_the_age_up_to_which_all_backups_stay() -> None:
     assert thinned.backup.keep.thinning == {"daily": 14}
 
 
-@pytest.mark.parametrize(("keys", "warns"), [({}, False), ({"client_networks": []}, True)])
-def test_an_empty_list_of_client_networks_is_a_risk(keys: dict[str, Any], warns: bool) -> None:
-    warnings = risk_warnings(parse(CONFIG | keys, secrets=["backup"]))
-    assert any("client_networks is empty" in warning for warning in warnings) == warns
+@pytest.mark.parametrize("empty", [[], "[]", "", " ", " , ", None])
+def test_empty_client_networks_are_refused_with_both_meanings(empty: object) -> None:
+    with pytest.raises(InvalidConfigError, match=r"(?s)client_networks.*\[127.0.0.1/32\].*or\s+remove\s+this\s+key"):
+        parse(CONFIG | {"client_networks": empty}, secrets=["backup"])
+
+
+@pytest.mark.parametrize("empty", [{}, "", None, {"write": None}, {"read": []}])
+def test_an_empty_access_does_not_grant_all_keys(empty: object) -> None:
+    with pytest.raises(InvalidConfigError, match="grants no permissions"):
+        parse(CONFIG | {"clients": {"app": {"access": empty}}}, secrets=["backup"])
 
 
 def test_members_with_different_ip_versions_are_refused() -> None:

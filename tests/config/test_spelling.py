@@ -1,10 +1,17 @@
 """Another spelling of a value gives the same cluster, so it changes no file on a host and restarts no member."""
 
-from typing import Any
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, get_args, get_origin
 
 import pytest
+from pydantic import TypeAdapter, ValidationError
 
 from etcd_cluster.config.parse import parse
+from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.schema_walk import is_model
+from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.etcd.files import settings_files
 from tests.config.fixtures import HERE, FakeFiles, stack_file
 
@@ -42,7 +49,10 @@ SPELLINGS: list[tuple[str, Any, list[Any]]] = [
         ["10.0.0.0/8", "192.0.2.0/24"],
         ["10.0.0.0/8,192.0.2.0/24", "10.0.0.0/255.0.0.0, 192.0.2.0/24"],
     ),
-    ("client_networks", [], ["", None]),
+    ("certificates.names", [], ["", None]),
+    ("clients.app.access.write", ["/ldap/dc=example,dc=org/"], ["/ldap/dc=example,dc=org/"]),
+    ("clients.app.access.read", ["/a/,/b/"], [" /a/,/b/"]),
+    ("adopt_without", ["O=Example, Inc."], ["O=Example, Inc."]),
     ("preflight", {}, ["", None]),
     ("machine.user", "operator", [" operator "]),
     ("members.left-1.address", "192.0.2.11", ["192.0.2.11/25", "192.0.2.11/255.255.255.128"]),
@@ -75,3 +85,20 @@ def test_other_spellings_of_all_values_at_once_change_no_file_of_a_member() -> N
         usually, otherwise = with_value(usually, key, usual), with_value(otherwise, key, others[0])
     assert usually != otherwise
     assert rendered(usually) == rendered(otherwise)
+
+
+def list_entries(annotation: object) -> Iterator[object]:
+    """The entry types of all lists in the schema."""
+    if get_origin(annotation) is tuple:
+        yield get_args(annotation)[0]
+    fields = annotation.model_fields.values() if is_model(annotation) else ()
+    for part in (*get_args(annotation), *(field.annotation for field in fields)):
+        yield from list_entries(part)
+
+
+@pytest.mark.parametrize("text", ["a,b", "/a/,/b/", "a.example,b.example", "release,profile", "::1,::2"])
+def test_no_list_splits_a_text_that_is_valid_as_one_entry(text: str) -> None:
+    for entry in list_entries(Configuration):
+        with suppress(ValidationError):
+            TypeAdapter(entry).validate_json(json.dumps(text))
+            assert normalize_mapping({"key": text}, dict[str, tuple[entry, ...]]) == {"key": [text]}, entry

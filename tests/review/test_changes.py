@@ -230,7 +230,7 @@ def app(access: object) -> dict[str, Any]:
     [
         ({}, {"client_networks": ["10.20.0.0/16"]}, "outside of 10.20.0.0/16 are locked out"),
         ({"client_networks": ["10.20.0.0/16"]}, {"client_networks": ["10.0.0.0/8"]}, ""),
-        ({"client_networks": ["10.20.0.0/16"]}, {"client_networks": []}, ""),
+        ({"client_networks": ["10.20.0.0/16"]}, {"client_networks": None}, ""),
         ({}, {"settings": {"quota": "4GiB"}}, ""),
         ({}, {"backup": None}, "no more backups"),
         ({}, {"backup": {"keep": {"within": "7d"}}}, "deletes the backups"),

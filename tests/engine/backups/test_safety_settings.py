@@ -87,17 +87,18 @@ def test_a_file_whose_name_starts_the_id_of_a_backup_is_ambiguous(cluster: Stack
     assert f"--from {backup['id'][:8]}" in one_line(refused.stderr)
 
 
-def test_empty_client_networks_warn_and_the_advised_value_closes_the_port(cluster: Stack, machines: Machines) -> None:
+def test_empty_client_networks_are_refused_and_both_advised_edits_work(cluster: Stack, machines: Machines) -> None:
     connect = f"timeout 3 bash -c '</dev/tcp/{host_of(machines, 'm2')['address']}/2379'"
-    cluster.configure({"client_networks": []})
-    assert "To allow only the members' hosts, write [127.0.0.1/32]" in one_line(cluster.up())
-    machines.run(STORE, connect)
     cluster.configure({"client_networks": ["127.0.0.1/32"]})
     cluster.up()
-    assert machines.attempt(STORE, connect).returncode
     cluster.operation("status")
+    for empty in ([], None):
+        cluster.configure({"client_networks": empty})
+        assert "Write [127.0.0.1/32] to admit only the members' hosts" in one_line(cluster.failed_up())
+        assert machines.attempt(STORE, connect).returncode
     cluster.pulumi("config", "rm", "etcd-cluster:client_networks")
-    assert "client_networks is empty" not in one_line(cluster.up())
+    cluster.up()
+    machines.run(STORE, connect)
 
 
 def test_the_first_member_gets_a_new_host_while_the_store_is_down(cluster: Stack, machines: Machines) -> None:
