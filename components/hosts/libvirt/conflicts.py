@@ -11,7 +11,6 @@ import pulumi
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
 from etcd_cluster.hypervisors.domains import Check, description_of, list_domains, remove_own_domain
 from etcd_cluster.hypervisors.facts import parsing_virsh
 from etcd_cluster.hypervisors.virsh import HypervisorError, virsh, virsh_line
@@ -90,7 +89,6 @@ def domain_hooks(uri: str, member: str, mac: str, before_stop: Check) -> pulumi.
         name = str(inputs["name"])
         await remove_unrecorded(uri, name, str(inputs["description"]), before_stop)
         await refuse_shared_mac(uri, name.removesuffix(f"-{member}-vm"), member, mac)
-        await warn_of_apparmor(uri, member)
 
     return pulumi.ResourceHookBinding(before_create=[hook])
 

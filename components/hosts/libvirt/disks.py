@@ -7,15 +7,9 @@ volume from the root volume. The domain therefore gets the paths of all three vo
 
 import shutil
 from html import escape
-from xml.etree import ElementTree
 
 import pulumi
 import pulumi_libvirt as libvirt
-
-from etcd_cluster.common.invocation import quoted_pulumi
-from etcd_cluster.components.engine import messages
-from etcd_cluster.hypervisors.facts import parsing_virsh
-from etcd_cluster.hypervisors.virsh import virsh
 
 XSLT = """\
 <xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">
@@ -62,23 +56,3 @@ def stylesheet(*, root: str, base: str, data: str, console: str = "") -> str:
 def _literal(path: str) -> str:
     """Escape a path for an XSLT attribute, in which single braces would be evaluated."""
     return escape(path).replace("{", "{{").replace("}", "}}")
-
-
-async def warn_of_apparmor(uri: str, member: str) -> None:
-    """Warn if AppArmor may deny a new VM its disks because xsltproc is missing.
-
-    This is not an error, because a local AppArmor rule can allow the whole pool.
-    """
-    if shutil.which("xsltproc"):
-        return
-    failed, xml, _ = await virsh(uri, "capabilities")
-    if failed:
-        return
-    with parsing_virsh():
-        capabilities = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
-    if capabilities.find("host/secmodel[model='apparmor']") is not None:
-        messages.warn(
-            f"xsltproc is not on PATH, so AppArmor on {uri} can deny the VM of {member} its disks. "
-            "If the VM fails with 'Permission denied', install xsltproc on this machine "
-            f"and run {quoted_pulumi('up')} again"
-        )

@@ -51,7 +51,7 @@ async def _read_report(spec: ClusterSpec, state: RecordedState) -> HypervisorRep
     """Check the hypervisors; only their SSH access if no VM or address reservation is new."""
     vms = {name: RecordedVm(name, spec, state).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
-    if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):
+    if creates_vms and (missing := check_programs(("virsh", "mkisofs", "xsltproc"))):
         raise _failed_check(missing.text)
     if creates_vms or any(vm.reservation for vm in vms.values()):
         return await check_hypervisors(spec, vms, recorded_prefix(state))

@@ -67,5 +67,8 @@ def test_a_new_vm_needs_the_programs_and_the_libvirt_of_this_machine(check, tmp_
     with pytest.raises(pulumi.RunError, match=r"(?s)lacks mkisofs.*apt install genisoimage"):
         check(errors, "qemu:///system", is_new=True)
     (tmp_path / "mkisofs").touch(0o755)
+    with pytest.raises(pulumi.RunError, match="lacks xsltproc"):  # without it, volumes are readable by all
+        check(errors, "qemu:///system", is_new=True)
+    (tmp_path / "xsltproc").touch(0o755)
     with pytest.raises(pulumi.RunError, match=r"the hypervisor hv does not answer: .*\nStart libvirt"):
         check(errors, "qemu:///system", is_new=True)
