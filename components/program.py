@@ -20,10 +20,16 @@ from etcd_cluster.components.stack.neighbours import advice_for_configuration, a
 from etcd_cluster.components.stack.recorded_state import RecordedState, read_recorded_state
 from etcd_cluster.state.recorded import COMPONENT
 
-OUTPUTS_AS_ARGUMENTS = (
-    "Create the cluster outside of apply, and pass the Outputs to Cluster as they are: "
-    f"addresses, host keys and SSH credentials can be Outputs ({manual_page('component')})"
-)
+
+def refuse_inside_apply(title: str) -> None:
+    """Raise RunError if the component `title` is being created in a callback of `apply`."""
+    if is_inside_apply():
+        raise messages.run_error(
+            f"{title} is created inside apply. A preview that does not run this apply "
+            "would delete the cluster. Create the cluster outside of apply, and pass the Outputs "
+            "to Cluster as they are: addresses, host keys and SSH credentials can be Outputs "
+            f"({manual_page('component')})"
+        )
 
 
 class Cluster(Component, ClusterOutputs):
@@ -47,11 +53,7 @@ class Cluster(Component, ClusterOutputs):
         **arguments: Unpack[ClusterArgs],
     ) -> None:
         title = f"Cluster({resource_name!r})"
-        if is_inside_apply():
-            raise messages.run_error(
-                f"{title} is created inside apply. A preview that does not run this apply "
-                f"would delete the cluster. {OUTPUTS_AS_ARGUMENTS}"
-            )
+        refuse_inside_apply(title)
         with advice_for_stack():
             late = read_arguments(title, {"name": resource_name, **arguments})
         state = read_recorded_state(resource_name, late.spec.name, wants_stack=False)

@@ -12,14 +12,13 @@ from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.etcdctl import etcdctl_output
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.outputs.next_steps import next_steps
 from etcd_cluster.components.outputs.stack_outputs import StackOutputs
 from etcd_cluster.components.pki.certificates import KeyPair
-from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
+from etcd_cluster.components.program import Cluster, refuse_inside_apply
 from etcd_cluster.components.stack.editor_schema import refresh_schema
 from etcd_cluster.components.stack.lost_file import refuse_lost_file
 from etcd_cluster.components.stack.neighbours import advice_for_stack
@@ -83,7 +82,7 @@ class EtcdCluster:
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
         end_without_traceback()
-        _warn_inside_apply()
+        refuse_inside_apply(TITLE)
         with advice_for_stack():
             late = _read_plain_arguments(arguments) if arguments else _read_configuration()
         component = ComponentWithStackOutputs(late)
@@ -146,14 +145,6 @@ def _refuse_second_cluster() -> None:
             )
         )
     _stacks_with_cluster.add(stack)
-
-
-def _warn_inside_apply() -> None:
-    if is_inside_apply():
-        messages.warn(
-            f"{TITLE} is created inside apply. So the stack does not get its outputs, and a "
-            f"preview that does not run this apply deletes the cluster. {OUTPUTS_AS_ARGUMENTS}"
-        )
 
 
 def _read_configuration() -> LateSpec:

@@ -66,18 +66,7 @@ def test_keys_of_the_configuration_that_arguments_hide_are_named(tmp_path: Path,
     assert "no effect" not in run_with_messages({"name": "c"}, {}, program)[1]
 
 
-def test_inside_apply_only_a_run_that_would_delete_the_authorities_is_refused(tmp_path: Path) -> None:
+def test_a_cluster_inside_apply_is_refused(tmp_path: Path) -> None:
     program = own_program(tmp_path, "pulumi.Stash('vm', input=1).input.apply(lambda _: EtcdCluster())")
-    state = {
-        "urn::c-rollout": {
-            "type": "command:local:Command",
-            "outputs": {"stdin": "{}", "stdout": '{"cluster_id": "c1"}'},
-        },
-        "urn::c-client-authority-g1": {"type": "etcd:pki:Authority", "outputs": {}},
-    }
-    recorded = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": state}}
-    assert "EtcdCluster is created inside apply" in run_with_messages(CONFIG, recorded, program)[1]
-    with pytest.raises(
-        AssertionError, match=r"2 would delete the certificate authorities .*\n.*\n.*authority.generation 1 "
-    ):
-        run(CONFIG | {"certificates": {"authority": {"generation": 2}}}, recorded, program)
+    with pytest.raises(AssertionError, match="EtcdCluster is created inside apply"):
+        run(CONFIG, {}, program)
