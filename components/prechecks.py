@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.components.adoption.adoption import Adoption
 from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.clients import accounts
+from etcd_cluster.components.clients.enforcement import refuse_unenforced_access
 from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.components.cluster.early_check import refuse_like_preview
@@ -25,9 +26,10 @@ from etcd_cluster.components.pki.expected import ExpectedPki
 from etcd_cluster.components.pki.rotation import check_revocation
 from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
-from etcd_cluster.components.stack.default_profile import with_default_profile
+from etcd_cluster.components.stack.defaults import with_recorded_defaults
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import reviewed_refusals
+from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.authorities import RotationPhases
@@ -68,11 +70,10 @@ def _settle_configuration(late: LateSpec, state: RecordedState) -> tuple[Adoptio
     """
     protection.record_version(state)
     protection.refuse_after_destroy(state)
-    spec = with_default_profile(late.spec, state)
+    spec = with_recorded_defaults(late.spec, state)
     spec = replace(spec, by_name=not state.is_stack_cluster)
     late.spec = spec = accounts.with_root_tools(spec, state)
-    accounts.print_warnings(spec, state)
-    for warning in risk_warnings(spec):
+    for warning in (*access_warnings(spec), *risk_warnings(spec)):
         messages.warn(warning)
     refuse_fixed_keys(spec, state)
     promotion.check_changes(spec, state)
@@ -80,6 +81,8 @@ def _settle_configuration(late: LateSpec, state: RecordedState) -> tuple[Adoptio
     phases = adoption.phases(spec)
     check_revocation(spec, state, phases)
     late.spec = adoption.effective(spec, phases.now)
+    if current_run().applies_configuration:
+        refuse_unenforced_access(late.spec, state.last, phases.now)
     return adoption, phases
 
 

@@ -9,6 +9,7 @@ import etcd_cluster
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.components import stages
 from etcd_cluster.components.arguments import ClusterArgs
+from etcd_cluster.components.clients.files import record_files
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
@@ -74,6 +75,8 @@ class Cluster(Component, ClusterOutputs):
                 f"Add it to certificates.clients, or use one of these: {', '.join(clients)}"
             )
         files = self._pki.client_for_both(client, other._pki)
+        name = f"{self.pulumi_resource_name}-{client}-for-{other.pulumi_resource_name}"
+        record_files(name, {client: self._pki.copied_files[client]}, self._pki.child())
         when_healthy = pulumi.Output.all(files, self.cluster_id, other.cluster_id)
         # A program can call this after the files were written.
         when_healthy.apply(lambda _: self._write_client_files())

@@ -159,12 +159,14 @@ def prepare_clients(context: StageContext, hosts: CheckedHosts, pki: Pki) -> Cli
     files = client_files.files_of_all_runs(
         cluster_folders(spec), pki.issuers.client.signs, run.state, client_places(spec)
     )
+    authorities = files.apply(lambda known: known.authorities)
+    client_files.record_files(f"{spec.name}-clients", pki.client_files, pki.child(), authorities)
     adopted = run.adoption.authorities("client")
     on_hosts = client_hosts_input(
         run.late,
         hosts.component.hosts,
         pki.client_files,
-        own_digests=files.apply(lambda known: " ".join(known.authorities)),
+        own_digests=authorities.apply(" ".join),
         adopted=adopted,
         shared=pki.shared_authorities,
     )

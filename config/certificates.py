@@ -15,6 +15,7 @@ from etcd_cluster.config.types import ClientName
 from etcd_cluster.etcd.effects import Caution, Effect
 
 ADMIN = "admin"
+VALIDITY = timedelta(days=3650)
 MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 
 
@@ -58,9 +59,9 @@ class LeafLifetime(Lifetime):
     """The lifetime of member and client certificates."""
 
     validity: Days = Field(
-        default=timedelta(days=365),
-        description="How long a new certificate is valid. It cannot exceed the validity of the "
-        "CA. `init` writes 3650d.",
+        default=VALIDITY,
+        description="How long a new certificate is valid. It cannot exceed "
+        "`certificates.authority.validity`, which is also the default.",
     )
     renew: Days = Field(
         default=timedelta(days=60),
@@ -76,7 +77,7 @@ class AuthorityLifetime(Lifetime):
         Effect.RESTART,
         Caution("clients without `hosts` need the new ca.crt before their copy expires"),
     ] = Field(
-        default=timedelta(days=3650),
+        default=VALIDITY,
         description="How long a certificate authority (CA) is valid.",
     )
     renew: Annotated[Days, Effect.RUNS] = Field(
@@ -145,6 +146,12 @@ class Certificates(Strict):
         "([certificates.md](certificates.md#copies-of-client-certificates)).",
         examples=[{"apiserver": "2027-12-23"}],
     )
+
+    def with_leaf_validity(self) -> "Certificates":
+        """Return a copy in which certificates last as long as the CAs, unless configured."""
+        if "validity" in self.leaf.model_fields_set:
+            return self
+        return copy_with(self, leaf=copy_with(self.leaf, validity=self.authority.validity))
 
     def with_clients(self, names: Iterable[str]) -> "Certificates":
         """Return a copy whose `clients` also contains these names."""

@@ -33,8 +33,7 @@ class ClientConfig(Strict):
     access: Annotated[ClientAccess | None, Effect.LIVE, EmptyIsNotUnset()] = Field(
         default=None,
         description="The permissions of the client: `all`, or prefixes to `read` and `write`. "
-        "Required with `authentication: true`, and has no effect otherwise "
-        "([access.md](access.md)).",
+        "If not set, it is `all` ([access.md](access.md)).",
     )
     gateway: Annotated[bool, Effect.RESTART] = Field(
         default=False,

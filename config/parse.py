@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from pydantic import ValidationError
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.command_line import (
     flat_path_violations,
@@ -124,6 +125,8 @@ def _validate_values(
 
 
 def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
+    certificates = configuration.certificates.with_leaf_validity()
+    configuration = copy_with(configuration, certificates=certificates)
     image = image_spec(configuration.image, files) if configuration.image else None
     backups = backup_spec(configuration.backup, files) if configuration.backup else None
     return ClusterSpec(
@@ -142,7 +145,7 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
         ports=members.Ports(**dict(configuration.ports)),
         settings=configuration.settings,
         profile=configuration.profile,
-        certificates=configuration.certificates.with_clients(configuration.clients),
+        certificates=certificates.with_clients(configuration.clients),
         clients=configuration.clients,
         root_tools=configuration.authentication is not None,
         limits=configuration.limits,

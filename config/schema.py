@@ -167,8 +167,9 @@ class Configuration(Strict):
     ] = Field(
         default=None,
         description="`true`: each client can use only the etcd keys that its `access` grants "
-        "([access.md](access.md)). `false`: every client can use all keys. If not set, "
-        "`pulumi up` leaves etcd's authentication as it is, which is disabled in a new cluster.",
+        "([access.md](access.md)). `false`: every client can use all keys. If not set, it "
+        "is `true` in a new cluster. In an adopted cluster, or one created before version 0.11.0, "
+        "etcd's authentication stays as it is.",
     )
     limits: Annotated[Limits, Effect.RUNS] = Field(
         default=Limits(), description="The timeouts of an operation."

@@ -9,6 +9,8 @@ from typing import Literal
 
 from pydantic import SecretStr
 
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.backup import Keep, s3_login
 from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.clients import ClientConfig
@@ -18,7 +20,7 @@ from etcd_cluster.config.profile import Profile, with_profile
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.etcd.firewall import Networks
 from etcd_cluster.etcd.members import LOOPBACK, Member, Ports
-from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.etcd.settings import DEFAULT_COMPACTION, Settings
 from etcd_cluster.etcd.versions import Version
 
 KUBERNETES_CLIENT = "apiserver"
@@ -183,6 +185,7 @@ class ClusterSpec:
     backup: BackupSpec | None = None
     adopt: str | None = None  # the ID of a cluster that this stack has not bootstrapped
     profile: Profile | None = None
+    has_safe_defaults: bool = False  # authentication and compaction are on unless configured
     from_arguments: bool = False  # configured by component arguments, not by the stack file
     by_name: bool = False  # the stack may have several clusters, so files and commands name it
 
@@ -193,8 +196,11 @@ class ClusterSpec:
 
     @property
     def etcd_settings(self) -> Settings:
-        """The effective etcd settings, with the profile applied."""
-        return with_profile(self.profile, self.settings)
+        """The effective etcd settings, with the profile and the default compaction applied."""
+        settings = with_profile(self.profile, self.settings)
+        if self.has_safe_defaults and not settings.auto_compaction:
+            return copy_with(settings, auto_compaction=DEFAULT_COMPACTION)
+        return settings
 
     @property
     def etcd_members(self) -> tuple[Member, ...]:
@@ -241,6 +247,11 @@ class ClusterSpec:
     def used_hypervisors(self) -> tuple[str, ...]:
         """The names of the hypervisors that run members, sorted."""
         return tuple(sorted({one.hypervisor for one in self.vm_members.values()}))
+
+    def access_of(self, client: str) -> ClientAccess:
+        """Return the permissions of a client. One without `access` can use all keys."""
+        configured = self.clients[client].access if client in self.clients else None
+        return configured or ClientAccess(all=True)
 
     @property
     def gateway_clients(self) -> tuple[str, ...]:

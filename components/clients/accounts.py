@@ -7,29 +7,16 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.advice.actions import UP, SetKey
-from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.bridge.operation_input import DesiredInput, UserInput
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
-from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import private_key
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.recorded_state import RecordedState
-from etcd_cluster.config.accounts import ClientAccess
-from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.accounts import ROOT
-from etcd_cluster.state.recorded import ROLLOUT, of_type
+from etcd_cluster.state.recorded import of_type
 
 Passwords = Mapping[str, pulumi.Output[str]]  # by client
-
-STAYS_ON = (
-    "the configuration has no key `authentication` any more, so authentication stays on, "
-    "and the users stay as they are"
-)
-TURN_OFF = fix_option(SetKey(key=("authentication",), value="false"), UP, when="you want it off")
 
 
 def with_root_tools(spec: ClusterSpec, state: RecordedState) -> ClusterSpec:
@@ -47,14 +34,6 @@ def with_root_tools(spec: ClusterSpec, state: RecordedState) -> ClusterSpec:
         and request.name.endswith("-credentials-tools-request")
     )
     return replace(spec, root_tools=spec.root_tools or were_root)
-
-
-def print_warnings(spec: ClusterSpec, state: RecordedState) -> None:
-    """Warn about access settings that protect less than the user may expect."""
-    for warning in access_warnings(spec):
-        messages.warn(warning)
-    if spec.configuration.authentication is None and state.recorded_input(ROLLOUT).authentication:
-        messages.warn(problem_with_fix(STAYS_ON, [TURN_OFF]))
 
 
 def configured_passwords(late: LateSpec) -> Passwords:
@@ -119,8 +98,7 @@ def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> D
 
 
 def _user_input(name: str, spec: ClusterSpec, passwords: Passwords) -> UserInput:
-    access = ClientAccess(all=True) if name == ADMIN else spec.clients[name].access
-    access = access or ClientAccess()
+    access = spec.access_of(name)
     return UserInput(
         name=name,
         has_all=access.all,

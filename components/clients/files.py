@@ -1,5 +1,6 @@
 """Writes client credentials to private files on the machine that runs Pulumi."""
 
+import json
 import shutil
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
@@ -9,25 +10,24 @@ import pulumi
 
 from etcd_cluster.components.bridge import local_commands
 from etcd_cluster.components.common import private_files
+from etcd_cluster.components.common.base_component import Component, gather
 from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.stack import client_directories, recovery_files
-from etcd_cluster.stack.client_directories import ClientFiles, files_stay_note, own_places
+from etcd_cluster.stack.client_directories import (
+    ClientFiles,
+    files_stay_note,
+    foreign_directories,
+    own_places,
+)
+from etcd_cluster.stack.client_record import CLIENT_RECORD, RECORD_OUTPUT
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.hosts import client_and_host
-from etcd_cluster.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
+from etcd_cluster.state.client_hosts.texts import CA, authority_digests
 from etcd_cluster.state.recorded import REMOVAL, ROLLOUT
 from etcd_cluster.version import VERSION
-
-
-def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
-    """Delete the credentials in `folder` of all clients except `clients`. Keep unrelated files."""
-    in_use = {(folder / name).resolve() for name in clients}  # a former name can be a link
-    for directory in folder.glob("*/"):
-        if directory.resolve() not in in_use:
-            client_directories.remove_client(directory)
 
 
 def files_of_all_runs(
@@ -82,6 +82,27 @@ def remove_with_stack(
     )
 
 
+def record_files(
+    name: str,
+    clients: Mapping[str, Mapping[str, pulumi.Output[str]]],
+    opts: pulumi.ResourceOptions,
+    authorities: pulumi.Input[Sequence[str]] = (),
+) -> None:
+    """Store the clients' files in the state, from which commands write them in other checkouts.
+
+    `authorities` has the digests of all CAs that these clients have had. The record has its own
+    component, because clients can need the new files of a run that fails.
+    """
+    record = gather(
+        {
+            "clients": {one: dict(files) for one, files in clients.items()},
+            "authorities": authorities,
+        }
+    )
+    text: pulumi.Output[str] = pulumi.Output.secret(record.apply(json.dumps))
+    Component(CLIENT_RECORD, name, opts).register_outputs({RECORD_OUTPUT: text})
+
+
 def write_after_gate(
     folders: Folders,
     clients: Mapping[str, Mapping[str, pulumi.Output[str]]],
@@ -105,7 +126,8 @@ def write_after_gate(
         own_authorities = files["admin"][CA] + previous_ca
         for other in (*others, *shared):
             own_authorities = own_authorities.replace(other.strip(), "")
-        foreign = foreign_directories(folders.clients, own_authorities)
+        with private_files.explained_errors():
+            foreign = foreign_directories(folders.clients, authority_digests(own_authorities))
         gate.run(
             partial(_write_clients, folders, files, foreign), replaces_other_secrets=bool(foreign)
         )
@@ -117,14 +139,6 @@ def write_after_gate(
         # Until the certificates exist, `client_for_both` can add to `clients`.
         _: pulumi.Output[None] = pulumi.Output.all(clients).apply(write_newest)
     return {name: folders.clients / name for name in clients}
-
-
-def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
-    """Return the client directories that have a private key but trust none of this stack's CAs."""
-    own = authority_digests(own_authorities)
-    directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
-    with private_files.explained_errors():
-        return [one for one in directories if not client_directories.trusts_any(one, own)]
 
 
 def _write_clients(
@@ -139,8 +153,4 @@ def _write_clients(
             f"{folders.clients} contained private keys for another certificate authority. "
             f"They are now in {archive}"
         )
-    remove_other_clients(folders.clients, files)
-    for name, texts in files.items():
-        private_files.write_files(folders.clients / name, texts)
-        if PASSWORD not in texts:
-            (folders.clients / name / PASSWORD).unlink(missing_ok=True)
+    client_directories.write_clients(folders.clients, files)

@@ -105,7 +105,7 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
     """Return the CA rotation warning that says which files to copy to Kubernetes nodes."""
     files = folder / kubernetes
     return (
-        f"every client needs new files, which this run writes to {folder}/CLIENT. "
+        f"the client {kubernetes} needs new files, which this run writes. "
         "On every control plane node, one after the other, copy these files:\n"
         f"  {files / 'ca.crt'} -> {CA_FILE}\n"
         f"  {files / 'client.crt'} -> {CERT_FILE}\n"

@@ -4,9 +4,7 @@ Writing waits for the rollout if the stack has no cluster yet, or if the files c
 secrets. The rollout may find that the hosts belong to a lost stack with the same name.
 """
 
-import os
-import tempfile
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,7 +15,6 @@ from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.folders import Folders
-from etcd_cluster.stack.recovery_files import create_private_folder
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -69,19 +66,3 @@ def read_file(path: Path) -> str:
     """Return the text of a file, or "" if it does not exist."""
     with explained_errors():
         return path.read_text(errors="replace") if path.exists() else ""
-
-
-def write_files(target: Path, files: Mapping[str, str]) -> None:
-    """Write files with mode 0600 into a directory with mode 0700, skipping unchanged ones."""
-    create_private_folder(target)
-    for name, content in files.items():
-        _write_file(target / name, content)
-
-
-def _write_file(path: Path, content: str) -> None:
-    if read_file(path) == content and path.stat().st_mode & 0o777 == 0o600:
-        return
-    descriptor, temporary = tempfile.mkstemp(dir=path.parent)  # mode 0600 from the start
-    with os.fdopen(descriptor, "w") as file:
-        file.write(content)
-    Path(temporary).rename(path)

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 
 import pulumi
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config import late
 from etcd_cluster.config.errors import InvalidConfigError, Violation
@@ -114,7 +115,15 @@ class LateSpec:
         secrets = {str(place[0]) for place in known if await self.outputs[place].is_secret()}
         unknown = [place for place in self.outputs if place not in known]
         spec = _parse_or_refuse(self.title, self.arguments, known, unknown, secrets)
-        return replace(spec, profile=self.spec.profile, by_name=self.spec.by_name)
+        settled = self.spec  # it has the defaults of the cluster
+        authentication = settled.configuration.authentication
+        return replace(
+            spec,
+            configuration=copy_with(spec.configuration, authentication=authentication),
+            profile=settled.profile,
+            has_safe_defaults=settled.has_safe_defaults,
+            by_name=settled.by_name,
+        )
 
 
 def read_arguments(title: str, arguments: Mapping[str, Any]) -> LateSpec:

@@ -81,7 +81,7 @@ def write_page(folder: Path, text: str, password: str) -> None:
     elif set(STORE.findall(private_files.read_file(page))) - set(STORE.findall(text)):
         archive = page.rename(recovery_files.dated_path(folder, PAGE))
         messages.inform(f"the recovery page for the previous backup store is now {archive}")
-    private_files.write_files(folder, {PAGE: text})
+    recovery_files.write_files(folder, {PAGE: text})
 
 
 def _has_another_password(folder: Path, password: str) -> bool:

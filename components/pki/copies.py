@@ -12,7 +12,6 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.recorded_state import RecordedState
-from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.observe.certificates import parse_certificates
 from etcd_cluster.state.authorities import Rotation
@@ -101,7 +100,7 @@ def in_use_after_run(
             in_use[client] = {trust.signs: min(end, (behind or {}).get(client, end))}
             continue
         # People use the files of admin in .clients, and make no copies.
-        has_copies = client != ADMIN or client == spec.kubernetes_client
+        has_copies = client in spec.clients_by_hand
         before = _in_use_before(last, client) if has_copies else {}
         confirmed_day = spec.certificates.copied.get(client, "")
         in_use[client] = copies_in_use(before, end, trust, confirmed_day)

@@ -30,7 +30,7 @@ from etcd_cluster.components.pki.certificates import (
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, served_chain
 from etcd_cluster.components.stack.recorded_keys import PKI
 from etcd_cluster.components.stack.recorded_state import RecordedState
-from etcd_cluster.config.certificates import Certificates
+from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhases
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
@@ -100,6 +100,8 @@ class Pki(Component):
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
         """Describe each file and setting that Kubernetes control plane nodes need, by location."""
+        if spec.kubernetes_client == ADMIN and len(self.clients) > 1:
+            return pulumi.Output.from_input({})  # the stack's clients are not Kubernetes
         trusted = self.rotation.trust("client").trusted
         return self.clients[spec.kubernetes_client].not_after.apply(
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)

@@ -26,6 +26,7 @@ from etcd_cluster.components.stack.recorded_keys import (
     certificates_signed_by,
 )
 from etcd_cluster.components.stack.recorded_state import RecordedState
+from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.rotation.phases import (
@@ -101,11 +102,13 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
     if not now.has_new_client_files:
         return
     files = cluster_folders(spec).clients
+    by_hand, kubernetes = spec.clients_by_hand, spec.kubernetes_client
     # With the files of this cluster, a `client_for_both` client would lose its own cluster.
-    if not spec.clients_with_hosts and not is_signer:
-        messages.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
-    elif spec.clients_by_hand:
-        messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
+    if kubernetes != ADMIN and not spec.clients_with_hosts and not is_signer:
+        messages.warn(outputs.new_files_warning(files, kubernetes, now.generation))
+        by_hand.remove(kubernetes)
+    if by_hand:
+        messages.warn(outputs.other_clients_warning(files, by_hand))
 
 
 def check_revocation(spec: ClusterSpec, state: RecordedState, phases: RotationPhases) -> None:

@@ -22,6 +22,7 @@ from etcd_cluster.state.recorded import (
     COMPONENT,
     LOCAL_COMMAND,
     PROTECTS,
+    SAFE_DEFAULTS,
     STASH,
     LastRun,
     RecordedInput,
@@ -119,9 +120,11 @@ def read_recorded_state(resource_name: str, cluster: str, *, wants_stack: bool) 
 def record_begun_run(
     spec: ClusterSpec, reverted: Mapping[str, Any], opts: pulumi.ResourceOptions
 ) -> None:
-    """Store the `reverted` values and `machine.protect_data` at once, in case this run fails."""
+    """Store `reverted`, the defaults and `machine.protect_data` at once, in case this run fails."""
     run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
-    run.register_outputs({**reverted, PROTECTS: spec.machine.protect_data})
+    run.register_outputs(
+        {**reverted, PROTECTS: spec.machine.protect_data, SAFE_DEFAULTS: spec.has_safe_defaults}
+    )
 
 
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:

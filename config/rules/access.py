@@ -50,7 +50,10 @@ def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
     """Check that each certificate lifetime has a `renew` period shorter than its `validity`."""
     if draft.certificates is None:
         return
-    for name, lifetime in draft.certificates:
+    certificates = draft.certificates
+    if has_valid(certificates, "leaf", "authority"):
+        certificates = certificates.with_leaf_validity()
+    for name, lifetime in certificates:
         if isinstance(lifetime, Lifetime) and lifetime.renew >= lifetime.validity:
             validity = format_duration(lifetime.validity)
             yield Violation(
@@ -66,7 +69,7 @@ def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
     """Check that the validity of member and client certificates does not exceed the CA's."""
     if not has_valid(draft.certificates, "leaf", "authority"):
         return
-    leaf = draft.certificates.leaf
+    leaf = draft.certificates.with_leaf_validity().leaf
     authority = draft.certificates.authority
     if leaf.validity <= authority.validity:
         return

@@ -1,6 +1,6 @@
-"""Validation rules for client permissions: each client has some, and none gets unintended ones."""
+"""Validation rules for client permissions: no client gets unintended ones."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import permutations
 
 from etcd_cluster.config.accounts import ClientAccess
@@ -13,19 +13,10 @@ from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 KUBERNETES_PREFIX = "/registry/"
 WRITE_ACCESS = "write `access: all`, or prefixes: `access: {write: [/example/]}`"
-
-
-def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
-    """Check that every client except admin sets `access` if authentication is on."""
-    if not draft.authentication:
-        return
-    problem = "is missing, so with `authentication: true` this client could not use any etcd key"
-    for name, client in valid_entries(draft.clients, "access").items():
-        if client.access is None and name != ADMIN:
-            yield _violation(name, "access", problem, WRITE_ACCESS)
-    for name in set(_listed_clients(draft)) - {ADMIN, *draft.declared_clients}:
-        unneeded = "If you do not need this client, write certificates.clients without it, or as []"
-        yield _violation(name, "access", problem, f"{WRITE_ACCESS}. {unneeded}")
+COST_OF_NO_AUTHENTICATION = (
+    "`authentication: false` lets every client read, write and delete all etcd keys, whatever its "
+    "`access` is. A removed client keeps these permissions until the CAs are rotated"
+)
 
 
 def check_access(draft: Draft) -> Iterator[Violation]:
@@ -43,19 +34,25 @@ def check_access(draft: Draft) -> Iterator[Violation]:
             yield _violation(name, "access", "limits admin, which always has all permissions", fix)
 
 
-def check_client_names(draft: Draft) -> Iterator[Violation]:
-    """Check that, with authentication, no client is named `root`, `MEMBER` or `MEMBER-tools`.
+def reserved_names(members: Iterable[str]) -> dict[str, str]:
+    """Return the names that no client can have with authentication, each with the reason.
 
     etcd identifies a client only by the common name of its certificate, and the certificates on the
-    members' hosts use these names.
+    members' hosts use `root`, `MEMBER` and `MEMBER-tools`.
     """
-    if not draft.authentication:
-        return
     problems = {"root": "is etcd's user with all permissions, which the tools on the hosts use"}
-    for member in draft.member_names:
+    for member in members:
         shared = f"is the common name of a certificate of the member {member}, which would get "
         problems[member] = problems[f"{member}-tools"] = f"{shared}the permissions of this client"
-    for name in {*_listed_clients(draft), *draft.declared_clients} & problems.keys() - {ADMIN}:
+    return {name: problem for name, problem in problems.items() if name != ADMIN}
+
+
+def check_client_names(draft: Draft) -> Iterator[Violation]:
+    """Check that, with `authentication: true`, no client has a name that the members use."""
+    if not draft.authentication:
+        return
+    problems = reserved_names(draft.member_names)
+    for name in {*_listed_clients(draft), *draft.declared_clients} & problems.keys():
         yield _name_violation(name, problems[name], draft)
 
 
@@ -93,7 +90,7 @@ def check_compaction(draft: Draft) -> Iterator[Violation]:
         return
     clients = valid_entries(draft.clients, "access")
     accesses = {name: one.access for name, one in clients.items() if _is_kubernetes(name, one)}
-    if any(access and access.all for access in accesses.values()):
+    if any(access is None or access.all for access in accesses.values()):
         return
     for name, access in accesses.items():
         if access and access.prefixes:
@@ -149,7 +146,6 @@ def _violation(client: str, key: str, problem: str, fix: str) -> Violation:
 
 
 RULES = (
-    check_every_client_has_access,
     check_access,
     check_client_names,
     check_distinct_clients,
@@ -160,15 +156,11 @@ RULES = (
 
 
 def access_warnings(spec: ClusterSpec) -> list[str]:
-    """Return warnings for `access` prefixes that overlap, lack a final `/` or have no effect."""
+    """Return what `authentication: false` costs, or warnings about the prefixes in `access`."""
+    if spec.configuration.authentication is False:
+        return [COST_OF_NO_AUTHENTICATION]
     accesses = {name: one.access for name, one in sorted(spec.clients.items()) if one.access}
-    if spec.configuration.authentication:
-        return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]
-    limited = [name for name, access in accesses.items() if access.prefixes]
-    if limited and spec.configuration.authentication is None:
-        names = ", ".join(limited)
-        return [f"`access` of {names} has no effect without `authentication: true`"]
-    return []
+    return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]
 
 
 def _open_prefix_warnings(accesses: Mapping[str, ClientAccess]) -> Iterator[str]:
@@ -185,7 +177,7 @@ def _open_prefix_warnings(accesses: Mapping[str, ClientAccess]) -> Iterator[str]
 def _overlap_warnings(accesses: Mapping[str, ClientAccess], spec: ClusterSpec) -> Iterator[str]:
     prefixes = [(name, prefix) for name, access in accesses.items() for prefix in access.prefixes]
     kubernetes = spec.kubernetes_client
-    if kubernetes in accesses and accesses[kubernetes].all:
+    if kubernetes in spec.clients and spec.access_of(kubernetes).all:
         prefixes.append((kubernetes, KUBERNETES_PREFIX))
     for (name, outer), (other, inner) in permutations(sorted(prefixes), 2):
         is_repetition = outer == inner and name > other

@@ -12,7 +12,7 @@ NOTHING_COMPACTS = (
 
 def compaction_warnings(spec: ClusterSpec) -> list[str]:
     """Return a warning if `clients` is set, but neither Kubernetes nor etcd itself compacts."""
-    if spec.settings.auto_compaction or not spec.clients or _has_kubernetes(spec):
+    if spec.etcd_settings.auto_compaction or not spec.clients or _has_kubernetes(spec):
         return []
     return [NOTHING_COMPACTS]
 

@@ -28,7 +28,7 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.local.tables import draw_table
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.current_config import read_without_secrets
-from etcd_cluster.stack.default_profile import default_profile
+from etcd_cluster.stack.defaults import default_profile
 from etcd_cluster.stack.histories import OTHER_STACK_HELP, required_history
 from etcd_cluster.stack.other_stacks import read_counterpart, read_own_cluster
 

@@ -7,7 +7,7 @@ from pydantic import BaseModel
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.profile import PROFILE_VALUES
+from etcd_cluster.config.profile import PROFILE_VALUES, with_profile
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec
 from etcd_cluster.config.values import model_values
 from etcd_cluster.etcd.settings import Settings
@@ -33,7 +33,7 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
     values = {RELEASE: spec.release.directory_name}
     if spec.release.sha256:
         values[RELEASE_SHA256] = spec.release.sha256
-    values.update(settings_values(spec.etcd_settings))
+    values.update(settings_values(with_profile(spec.profile, spec.settings)))
     if PROFILE_VALUES.get(spec.profile or ""):
         values[PROFILE] = str(spec.profile)
     if spec.image and spec.used_hypervisors:
@@ -44,10 +44,11 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def feature_values(spec: ClusterSpec) -> dict[str, str]:
-    """Return whether authentication, the gateway and defrag are on, as "true" or "false" by key."""
+    """Return which features that no promotion copies are on, as "true" or "false" by key."""
     features = {
         "authentication": bool(spec.configuration.authentication),
         "clients.*.gateway": bool(spec.gateway_clients),
+        "compaction by default": spec.has_safe_defaults,
         "defrag": spec.configuration.defrag,
     }
     return {key: str(is_on).lower() for key, is_on in features.items()}

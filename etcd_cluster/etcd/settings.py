@@ -31,6 +31,7 @@ class RevisionCompaction(Strict):
 
 
 AutoCompaction = Annotated[PeriodicCompaction | RevisionCompaction, Field(discriminator="mode")]
+DEFAULT_COMPACTION = PeriodicCompaction(mode="periodic", retention=timedelta(hours=8))
 
 # Certificates are ECDSA, so suites for RSA keys would never be used.
 CipherSuite = Literal[
@@ -83,8 +84,9 @@ class Settings(Strict):
     auto_compaction: AutoCompaction | None = Field(
         default=None,
         description=(
-            "Automatic compaction by etcd. "
-            "Do not set it for Kubernetes: its API server compacts every 5 minutes."
+            "Automatic compaction by etcd. If not set, a new cluster keeps 8 hours of revisions. "
+            "In an adopted cluster, or one created before version 0.11.0, only clients compact, "
+            "as the Kubernetes API server does."
         ),
         examples=[{"mode": "periodic", "retention": "8h"}],
     )

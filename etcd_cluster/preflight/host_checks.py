@@ -15,7 +15,7 @@ from etcd_cluster.state.desired import Desired, DesiredMember
 MIB = 1024**2
 # Older versions reject ExecStart= without an absolute path, which etcd-firewall.service uses.
 OLDEST_SYSTEMD = 239
-# Older versions ignore some settings of etcd.service. ProtectProc= and ProcSubset= are the newest.
+# Older versions ignore some settings of etcd.service. ProtectProc= is the newest.
 TESTED_SYSTEMD = 247
 ARCHITECTURES = ("x86_64", "aarch64")  # etcd is published and tested for these
 SLOW_WRITE = 0.010  # seconds: etcd's recommended maximum for the 99th percentile

@@ -15,7 +15,6 @@ FIRST_SYSTEMD = {
     "RestrictSUIDSGID": 242,
     "ProtectKernelLogs": 244,
     "ProtectClock": 245,
-    "ProcSubset": 247,
     "ProtectProc": 247,
 }
 FIRST_STATUS_OF_SYSTEMD = 200  # statuses from here up mean that systemd failed before exec

@@ -1,6 +1,6 @@
 """Warns about changes that lose data, interrupt service, lock out a client or replace a VM."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from ipaddress import ip_network
 
 from etcd_cluster.common.quantities import parse_duration, parse_size
@@ -30,6 +30,8 @@ def find_cautions(
             *_losses(edit, changes),
             *_lockouts(edit, changes),
         ]
+    if changes.text("authentication") == "true":
+        found += [f"the client {name} is locked out" for name in changes.removed_clients]
     for name in sorted(changes.file_sets.keys() & recreated):
         machine = "VM" if changes.text("members", name, "kind") == "libvirt" else "machine"
         found.append(f"the {machine} of {name} is replaced")
@@ -147,34 +149,44 @@ def _lockouts(edit: Edit, changes: Changes) -> Iterator[str]:
         case ("certificates", "names") | ("members", _, "names" | "endpoint_name") if removed:
             yield f"clients that use a name that {edit.key} no longer has are locked out"
         case ("clients", name, *rest):
-            yield from _client_lockouts(str(name), tuple(rest), edit, changes)
+            yield from _client_lockouts(str(name), tuple(rest), changes)
 
 
-def _client_lockouts(
-    name: str, below: tuple[str | int, ...], edit: Edit, changes: Changes
-) -> Iterator[str]:
-    has_rights = changes.text("authentication") == "true"
-    if not changes.text("clients", name):
-        if has_rights:
-            yield f"the client {name} is locked out"
+def _client_lockouts(name: str, below: tuple[str | int, ...], changes: Changes) -> Iterator[str]:
+    if name not in changes.clients:
         return
     is_new = any(other.place == ("clients", name) for other in changes.edits)
     has_hosts = any(place[:3] == ("clients", name, "hosts") for place in changes.values)
     match below:
         case ("gateway" | "password",) if not (is_new or has_hosts):
             yield f"the client {name} is locked out until it gets its new files"
-        case ("access", key) if has_rights and _loses_rights(name, str(key), edit, changes):
+        case ("access", _) if _loses_rights(name, changes):
             yield f"the client {name} loses permissions"
+        case ("access",) if _loses_limit(name, changes):
+            yield f"the client {name} has no `access` any more, so it gets all permissions"
 
 
-def _loses_rights(name: str, key: str, edit: Edit, changes: Changes) -> bool:
+def _loses_limit(name: str, changes: Changes) -> bool:
     access = ("clients", name, "access")
-    if changes.text(*access, "all") == "true":
+    had_prefixes = any(changes.previous_text(*access, key) for key in ("read", "write"))
+    return had_prefixes and not changes.text(*access)
+
+
+def _loses_rights(name: str, changes: Changes) -> bool:
+    def prefixes(read: Callable[..., str], *keys: str) -> tuple[str, ...]:
+        """Return the prefixes of these lists. A client without any has the empty prefix."""
+        lists = {key: _entries(read("clients", name, "access", key)) for key in ("read", "write")}
+        if not any(lists.values()):
+            return ("",)
+        return tuple(prefix for key in keys for prefix in lists[key])
+
+    if changes.text("authentication") != "true" or name not in changes.previous_clients:
         return False
-    if key == "all":
-        return edit.before.text == "true"
-    kept = tuple(_entries(edit.after.text) | _entries(changes.text(*access, "write")))
-    return not all(prefix.startswith(kept) for prefix in _entries(edit.before.text))
+    return any(
+        not prefix.startswith(prefixes(changes.text, *keys))
+        for keys in (("read", "write"), ("write",))
+        for prefix in prefixes(changes.previous_text, *keys)
+    )
 
 
 def _excludes_addresses(edit: Edit) -> bool:

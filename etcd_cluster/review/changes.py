@@ -87,6 +87,20 @@ class Changes:
         return sorted({ADMIN, *listed, *self.names("clients")} - {""})
 
     @property
+    def previous_clients(self) -> set[str]:
+        """The names of all clients in the last finished run."""
+        listed = self.previous_text("certificates", "clients").split(", ")
+        places = {*self.values, *(edit.place for edit in self.edits)}
+        entries = [place for place in places if place[:-1] == ("clients",)]
+        declared = [str(place[-1]) for place in entries if self.previous_text(*place)]
+        return {ADMIN, *listed, *declared} - {""}
+
+    @property
+    def removed_clients(self) -> list[str]:
+        """The names of the clients that the last finished run had, and this one does not have."""
+        return sorted(self.previous_clients.difference(self.clients))
+
+    @property
     def reach_hosts(self) -> bool:
         """Whether any edited key affects more than this tool, so that a client may depend on it."""
         return any(edit.marks(Effect) != [Effect.RUNS] for edit in self.edits)
@@ -98,17 +112,14 @@ class Changes:
 
 def removal_note(changes: Changes) -> str:
     """Return a note that the private keys of removed members and clients still work, or ""."""
-    removed = set()
-    for edit in changes.edits:
-        if edit.place[:-1] in {("members",), ("clients",)} and edit.before.is_group:
-            removed.add(str(edit.place[-1]))
-        elif edit.place == ("certificates", "clients"):
-            removed.update(edit.before.text.split(", "))
-    remaining = {*changes.names("members"), *changes.clients, ""}
-    if not removed - remaining:
+    members = (edit for edit in changes.edits if edit.place[:-1] == ("members",))
+    removed = [str(edit.place[-1]) for edit in members if edit.before.is_group]
+    if changes.text("authentication") != "true":
+        removed += changes.removed_clients
+    if not removed:
         return ""
     return (
-        f"The private keys of {', '.join(sorted(removed - remaining))} work until the next "
+        f"The private keys of {', '.join(sorted(removed))} work until the next "
         f"rotation. {manual_page('certificates')} shows how to start one."
     )
 

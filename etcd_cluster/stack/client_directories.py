@@ -1,6 +1,6 @@
 """Manages the client directories on the operator's machine, and tells which cluster owns them."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -8,6 +8,7 @@ from pydantic import Field
 
 from etcd_cluster.common.record import Record
 from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.recovery_files import write_files
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD, authority_digests
 
 FILES = (CA, CERTIFICATE, KEY)
@@ -52,6 +53,24 @@ def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
     path = directory / CA
     trusted = path.read_text(errors="replace") if path.exists() else ""
     return not authority_digests(trusted).isdisjoint(authorities)
+
+
+def foreign_directories(folder: Path, authorities: Collection[str]) -> list[Path]:
+    """Return the client directories that have a private key but trust none of these CAs."""
+    directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
+    return [directory for directory in directories if not trusts_any(directory, authorities)]
+
+
+def write_clients(folder: Path, clients: Mapping[str, Mapping[str, str]]) -> None:
+    """Write each client's files, and delete those of all other clients. Keep unrelated files."""
+    in_use = {(folder / name).resolve() for name in clients}  # a former name can be a link
+    for directory in folder.glob("*/"):
+        if directory.resolve() not in in_use:
+            remove_client(directory)
+    for name, files in clients.items():
+        write_files(folder / name, files)
+        if PASSWORD not in files:
+            (folder / name / PASSWORD).unlink(missing_ok=True)
 
 
 def remove_client(directory: Path) -> None:

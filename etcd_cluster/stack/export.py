@@ -125,8 +125,10 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     desired = with_recorded_users(recorded_desired(newest), resources)
     certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource.urn]
     rollout = replace(rollout_output(resources, cluster.name), cluster_id=cluster.cluster_id)
+    removed = cluster.last_run.removed_clients.keys() - cluster.last_run.client_copies
     last_run = LastRunFacts(
         clients=_client_expiries(desired.cluster, certificates),
+        removed_clients=tuple(sorted(removed)),
         client_copies=_copy_expiries(cluster.last_run),
         renew_clients=_renewal_window(certificates),
         renew_authorities=timedelta(days=cluster.last_run.authority_renew_days),

@@ -5,7 +5,8 @@ Only their owner can read them, and git ignores them.
 
 import hashlib
 import os
-from collections.abc import AsyncGenerator
+import tempfile
+from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -101,3 +102,16 @@ def dated_path(folder: Path, name: str) -> Path:
         if not os.path.exists(path):
             return path
         time += timedelta(seconds=1)
+
+
+def write_files(folder: Path, files: Mapping[str, str]) -> None:
+    """Write files with mode 0600 into a directory with mode 0700, skipping unchanged ones."""
+    create_private_folder(folder)
+    for name, content in files.items():
+        path = folder / name
+        is_private = path.exists() and path.stat().st_mode & 0o777 == 0o600
+        if not is_private or path.read_text(errors="replace") != content:
+            descriptor, temporary = tempfile.mkstemp(dir=folder)  # mode 0600 from the start
+            with os.fdopen(descriptor, "w") as file:
+                file.write(content)
+            Path(temporary).rename(path)

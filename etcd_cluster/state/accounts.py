@@ -22,6 +22,7 @@ ROOT = "root"  # the role with all permissions, and the user that authentication
 OWN_ROLE = "etcd-cluster:"
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
 PERMISSION_VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
+ALL_PERMISSIONS = "all permissions"
 NO_END = r"\x00"  # as the end of a range: all keys from its first one on
 DENIALS = (
     "etcdserver: permission denied",
@@ -112,6 +113,12 @@ class Accounts(Record):
         """Return the permissions of all roles of the user."""
         roles = self.users.get(user, ())
         return [permission for role in roles for permission in self.roles.get(role, ())]
+
+    def describe(self, user: str) -> list[str]:
+        """Return the user's permissions as texts, such as "read /calico/"."""
+        if self.is_root(user):
+            return [ALL_PERMISSIONS]
+        return [f"{permission.verb} {permission.keys}" for permission in self.permissions(user)]
 
     def without_rights(self, users: Iterable[str]) -> list[str]:
         """Return those of `users` that do not exist in etcd or have no permission, sorted."""

@@ -216,6 +216,7 @@ class LastRunFacts(Record):
     # When each client's current certificate expires, and when its oldest copy in use does.
     clients: Mapping[str, datetime]
     client_copies: Mapping[str, datetime]
+    removed_clients: tuple[str, ...] = ()  # members still accept their certificates
     renew_clients: timedelta  # `pulumi up` renews client certificates this long before they expire
     renew_authorities: timedelta  # CAs are due this long before they expire
     risks: tuple[str, ...]  # warnings about the configuration

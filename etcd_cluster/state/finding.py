@@ -29,6 +29,7 @@ Notice = Literal[
     "authentication",
     "expiring",
     "due",
+    "rotation",
     "risk",
     "kubeadm_reset",
     "backups",

@@ -38,6 +38,7 @@ LAST_BACKUP = "-last-backup"
 REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
 BEGUN = "-run"  # not a command: it records what the latest run has begun to change
 PROTECTS = "protect_data"  # one of its outputs
+SAFE_DEFAULTS = "safe_defaults"  # another one, which the component has too
 # A secret is an object that has this key with this value.
 SIGNATURE = "4dabf18193072939515e22adb298388d"
 SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105
@@ -156,6 +157,7 @@ class LastRun:
     authority_renew_days: float = 365  # releases before 0.5.0 have not recorded it
     etcd_cluster_version: str = ""
     etcd_cluster_profile: Profile | None = None
+    safe_defaults: bool = False  # authentication and compaction are on unless configured
     healthy_since: Mapping[str, Mapping[str, str]] | None = None  # a `History`
     promotion_overrides: Mapping[str, str] = field(default_factory=dict)  # the reasons, by time
     authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`

@@ -39,7 +39,7 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import text_file
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.current_config import read_without_secrets
-from etcd_cluster.stack.default_profile import default_profile
+from etcd_cluster.stack.defaults import default_profile
 from etcd_cluster.stack.histories import required_history, whole_history
 from etcd_cluster.stack.other_stacks import read_counterpart, read_own_cluster
 from etcd_cluster.stack.project import configuration_file, read_yaml_mapping

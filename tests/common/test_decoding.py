@@ -43,6 +43,7 @@ OWN_FILES = {
     "etcd_cluster/ssh/sudo.py",
     "etcd_cluster/stack/client_directories.py",
     "etcd_cluster/stack/local_notes.py",
+    "etcd_cluster/stack/recovery_files.py",
     "etcd_cluster/stack/lock.py",
     "etcd_cluster/workflows/preview.py",
 }

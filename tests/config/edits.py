@@ -118,7 +118,7 @@ EXAMPLES: list[tuple[dict[str, Any], dict[str, Any]]] = [
             "on_leave": "delete_data",
             "time.servers": ["ntp.example"],
             "profile": "etcd",
-            "authentication": True,
+            "authentication": False,
             "preflight.skip": ["clock"],
             "promotion.from": "missing.json",
             "defrag": False,
@@ -205,7 +205,7 @@ IDLE_EXAMPLES: list[tuple[dict[str, Any], dict[str, Any]]] = [
         {"clients.x": {}},
         {
             **below("ssh", {"sudo_password": "open sesame", "sudo_passwords": {"m1": "open sesame"}}),
-            **below("clients.x", {"directory": "/y", "reload": "true", "access.read": ["/b/"]}),
+            **below("clients.x", {"directory": "/y", "reload": "true"}),
             "ssh.private_keys": SSH["private_keys"],
             "limits.boot": "77s",
             "machine.protect_data": False,

@@ -43,9 +43,14 @@ def test_a_prefix_that_opens_more_than_it_seems_gets_one_warning(clients: dict[s
     assert warning in printed
 
 
-def test_prefixes_without_authentication_get_a_warning() -> None:
-    [printed] = access_warnings(spec_with({"a": {"write": ["/a/"]}}, authentication=None))
-    assert "has no effect without `authentication: true`" in printed
+def test_a_run_without_authentication_says_what_that_costs() -> None:
+    [printed] = access_warnings(spec_with({}, authentication=False))
+    assert "lets every client read, write and delete all etcd keys" in printed
+
+
+def test_a_client_without_access_gets_all_keys() -> None:
+    spec = parse(base() | {"authentication": True, "clients": {"app": {}}}, files=FakeFiles())
+    assert [spec.access_of(name).all for name in spec.certificates.client_names] == [True] * 3
 
 
 def manual_examples() -> list[str]:

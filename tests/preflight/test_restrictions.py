@@ -30,7 +30,7 @@ def test_the_trial_has_the_protections_of_the_unit_and_needs_no_installation() -
 
 
 def test_an_older_systemd_gets_only_its_own_settings() -> None:
-    assert unknown_settings(245) == ["ProcSubset", "ProtectProc"]
+    assert unknown_settings(245) == ["ProtectProc"]
     assert unknown_settings(247) == []
 
 

@@ -20,7 +20,7 @@ from tests.walk.world import World
 RESTORE, ADOPTION, DESTROY = Unfinished
 DECLARED = {
     Scope.NOTHING: "status preview plan logs preflight observe report backups keys compare help guard check-logins",
-    Scope.LOCAL_FILES: "init bundle promote pre-destroy",
+    Scope.LOCAL_FILES: "init bundle clients promote pre-destroy",
     Scope.BACKUPS: "backup drill last-backup",
     Scope.UNUSED_RESOURCES: "relay vm-address",
     Scope.AS_ETCDCTL: "etcdctl run-etcdctl",

@@ -33,7 +33,7 @@ WITHOUT_MODEL = {"reboot", "restore-keys"}  # their work is left out. The engine
 OTHERS = {
     "they only read": "status preview plan logs preflight observe report backups keys compare help",
     "they only read or wait, for Pulumi": "guard relay vm-address check-logins pre-destroy",
-    "they write files on this machine": "init bundle promote",
+    "they write files on this machine": "init bundle clients promote",
     "they write to the backup store, or test it": "backup drill last-backup",
     "the process becomes etcdctl": "etcdctl run-etcdctl",
 }

@@ -19,6 +19,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.environments.edits import recorded_values
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import export
+from etcd_cluster.stack.client_record import update_client_files
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY
 from etcd_cluster.state.desired import Desired
@@ -87,6 +88,7 @@ def run_as_admin(options: EtcdctlOptions, _stdin: str) -> Answer:
     """Replace this process with an etcdctl that connects to the cluster as the admin client."""
     cluster = export.read_cluster(options.stack, options.cluster)
     desired = export.require_desired(options.stack, cluster)
+    update_client_files(cluster, desired)
     defaults = _default_flags(desired)
     flags = _unless_typed(defaults | ({"write-out": "json"} if options.json else {}), options)
     _require_files(flags)

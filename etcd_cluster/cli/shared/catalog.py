@@ -10,6 +10,7 @@ MODULES = {  # in the order of --help
     "init": "init",
     "bundle": "bundle",
     "status": "status.command",
+    "clients": "clients",
     "preview": "preview",
     "plan": "plan",
     "logs": "logs",

@@ -43,6 +43,7 @@ def adoption_keys(formers: Collection[FormerEtcd], members: Mapping[str, Keys]) 
         "members": named,
         "certificates": {"names": shared} if shared else {},
         "settings": settings,
+        "authentication": any(former.has_authentication for former in formers),
         "allow": [consent for consent, is_needed in consents.items() if is_needed],
     }
     return {key: value for key, value in proposed.items() if value}
@@ -117,8 +118,8 @@ def _listed_members(former: FormerEtcd, desired: Desired) -> dict[str, Keys]:
     return members
 
 
-def _key_lines(key: str, value: Keys | list[str]) -> list[str]:
-    if isinstance(value, list):
+def _key_lines(key: str, value: Keys | list[str] | bool) -> list[str]:
+    if not isinstance(value, dict):
         return [f"  {NAMESPACE}:{key}: {json.dumps(value)}"]
     lines = [f"  {NAMESPACE}:{key}:"]
     for name, inner in value.items():

@@ -1,11 +1,23 @@
-"""Reports clients and tools to which etcd denies access. Pure."""
+"""Reports clients and tools to which etcd denies access, and users that nobody declared. Pure."""
 
+import re
+import shlex
 from collections.abc import Iterator
 
-from etcd_cluster.advice.actions import ByHand
-from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.actions import REPLACE_ADOPTED, UP, ByHand, Command, OnHost
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
-from etcd_cluster.state.accounts import PAGE, ROOT, UNLOCK, denial_text, tools_user
+from etcd_cluster.config.rules.accounts import reserved_names
+from etcd_cluster.config.types import CLIENT_NAME
+from etcd_cluster.plan.accounts.gateway import open_users
+from etcd_cluster.state.accounts import (
+    PAGE,
+    ROOT,
+    UNLOCK,
+    ObservedAccounts,
+    denial_text,
+    tools_user,
+)
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.observed import Observation
@@ -32,6 +44,41 @@ def access_findings(observation: Observation, desired: Desired) -> Iterator[Clus
     observed = observation.authentication
     if observed and not is_managed and (observed.is_enabled or observed.is_denied):
         yield ClusterFinding(kind="authentication", message=UNMANAGED)
+    yield from _unknown_users(observed, desired)
+
+
+def _unknown_users(observed: ObservedAccounts | None, desired: Desired) -> Iterator[ClusterFinding]:
+    """Yield a finding for each etcd user that has permissions, and that no run would delete."""
+    if not (observed and observed.accounts and observed.is_enabled and desired.authentication):
+        return
+    accounts = observed.accounts
+    reported_elsewhere = {*accounts.own_users, *open_users(observed, desired)}
+    for name in accounts.other_users(desired):
+        if name not in reported_elsewhere and (permissions := accounts.describe(name)):
+            message = (
+                f"the etcd user {name} is not in the configuration, "
+                f"and has access: {', '.join(permissions)}"
+            )
+            yield ClusterFinding(
+                kind="authentication", message=message, fix=_user_fix(name, desired)
+            )
+
+
+def _user_fix(name: str, desired: Desired) -> Fix:
+    if desired.adopt:  # the members and the hosts' scripts may still log in as this user
+        return (fix_option(REPLACE_ADOPTED, UP, note="After the phase 'done', delete the user."),)
+    delete = OnHost(
+        members=desired.names[:1], command=f"etcdctl user delete -- {shlex.quote(name)}"
+    )
+    close_watches = Command(arguments=("restart",), stack=desired.stack)
+    options = [fix_option(delete, close_watches, when="no client needs it")]
+    if re.fullmatch(CLIENT_NAME, name) and name not in reserved_names(desired.names):
+        declare = ByHand(
+            task="name_clients", text=f"write {name} into `clients`, with its `access`"
+        )
+        note = "A client that logs in with a password also needs `gateway` and `password`."
+        options.append(fix_option(declare, UP, when="a client needs it", note=note))
+    return tuple(options)
 
 
 def denied_users(observation: Observation, desired: Desired) -> tuple[str, ...]:

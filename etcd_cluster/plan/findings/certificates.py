@@ -1,4 +1,4 @@
-"""Reports member certificates and CAs that are due for renewal. Pure."""
+"""Reports member certificates and CAs that are due for renewal, and unfinished rotations. Pure."""
 
 from collections.abc import Iterator
 from datetime import datetime
@@ -13,6 +13,7 @@ from etcd_cluster.state.observed import Observation
 
 AUTHORITIES = ("peer-ca", "client-ca")
 LEAVES = ("peer", "server", "tools")
+FINISH_ROTATION = fix_option(UP, note="Repeat it until the rotation reaches the phase 'done'.")
 
 
 def due_certificates(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
@@ -37,13 +38,26 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
     if ends := _ends_before(observation, AUTHORITIES, seconds):
         rotate = fix_option(RaiseKey(key=GENERATION_KEY), UP)
         if desired.renewal:
-            rotate = fix_option(UP, note="Repeat it until the rotation reaches the phase 'done'.")
+            rotate = FINISH_ROTATION
         yield ClusterFinding(
             kind="due",
             message=f"a CA is valid only until {iso_date(min(ends.values()))}, "
             f"and all its certificates expire with it ({manual_page('certificates')})",
             fix=(replace_former if desired.adopt else rotate,),
         )
+
+
+def unfinished_rotation(desired: Desired) -> Iterator[ClusterFinding]:
+    """Yield a finding if the last `pulumi up` left a CA rotation before its final phase."""
+    rotation = desired.renewal
+    if not (desired.last_run and rotation) or rotation.phase == "done":
+        return
+    if rotation.adopted and rotation.phase == "trust":
+        return  # an adopted cluster may keep its certificates
+    message = (
+        f"the rotation of the CAs is unfinished ({rotation}), so members still trust a previous CA"
+    )
+    yield ClusterFinding(kind="rotation", message=message, fix=(FINISH_ROTATION,))
 
 
 def _ends_before(

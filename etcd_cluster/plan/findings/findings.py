@@ -13,7 +13,7 @@ from etcd_cluster.plan.adoption.accounts import password_warnings
 from etcd_cluster.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.plan.client_hosts.warnings import client_warnings, switch_reminders
 from etcd_cluster.plan.findings.access import access_findings
-from etcd_cluster.plan.findings.certificates import due_certificates
+from etcd_cluster.plan.findings.certificates import due_certificates, unfinished_rotation
 from etcd_cluster.plan.findings.missed_changes import missed_changes
 from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
@@ -53,6 +53,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *_client_findings(observation, desired),
         *_notices("risk", switch_reminders(observation, desired)),
         *due_certificates(own, desired),
+        *unfinished_rotation(desired),
         *_notices("risk", desired.last_run.risks if desired.last_run else ()),
     )
 

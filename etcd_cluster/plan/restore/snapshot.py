@@ -10,7 +10,7 @@ from etcd_cluster.plan.restore.planner import plan_restore
 from etcd_cluster.plan.restore.steps import CheckRestored
 from etcd_cluster.plan.restore.unfinished import options_to_end_restore
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.accounts import Accounts, locked_out_users
+from etcd_cluster.state.accounts import Accounts, ObservedAccounts, locked_out_users
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
@@ -84,12 +84,31 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
     )
 
 
+def refuse_losing_authentication(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
+    """Return a refusal for a snapshot without authentication, if the cluster may have it on.
+
+    Without quorum, etcd cannot tell. The hosts' certificates show whether it was ever configured.
+    """
+    is_unknown = observed.accounts is None and desired.root_tools
+    if not (observed.is_enabled or observed.is_denied or is_unknown):
+        return None
+    return refusal(
+        f"the restore would turn authentication off in {desired.cluster}, because it is off in "
+        "the snapshot, and the configuration has no key `authentication`.",
+        fix_option(
+            Again(add=("--disable-auth",)),
+            note="Then every client can use all keys, until you set `authentication: true`.",
+        ),
+    )
+
+
 def refuse_disabling(desired: Desired) -> Refusal | None:
     """Return a refusal for --disable-auth if the restore would enable authentication again."""
     if not desired.authentication:
         return None
     return refusal(
-        "--disable-auth contradicts `authentication: true`. The restore does not need it: "
+        "--disable-auth contradicts the configuration, which has authentication on. "
+        "The restore does not need it: "
         "it gives any snapshot the users of the configuration.",
         fix_option(Again(remove=("--disable-auth",))),
     )

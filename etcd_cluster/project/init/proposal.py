@@ -26,7 +26,7 @@ from etcd_cluster.project.init.members import Keys, SurveyedHost
 from etcd_cluster.project.init.openssh import Destination
 from etcd_cluster.project.init.passwords import read_password
 from etcd_cluster.project.init.request import InitRequest
-from etcd_cluster.project.init.stack_file import KUBERNETES_SETTINGS, LONG_VALIDITY, cluster_name
+from etcd_cluster.project.init.stack_file import cluster_name
 from etcd_cluster.project.init.survey import SECONDS, Survey, resolve_hosts
 from etcd_cluster.ssh.script import Script
 
@@ -95,8 +95,6 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
         config["backup"] = backup_keys(request, architecture, with_delivery, host_key)
     if request.open_firewall:
         config["open_firewall"] = True
-    config["certificates"] = LONG_VALIDITY
-    config["settings"] = KUBERNETES_SETTINGS
     if cluster:
         config = _for_adoption(config, cluster)
     spec = valid_spec(with_secrets(config, secrets))
@@ -132,8 +130,6 @@ def _members(
 def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
     """Return `config` with the running cluster's names and settings, but without `adopt`."""
     keys = adoption_keys(cluster.answering, config["members"])
-    for key in ("certificates", "settings"):
-        keys[key] = config[key] | keys.get(key, {})
     if backups := cluster.state.backups:
         keys["name"] = backups.cluster
     return config | keys

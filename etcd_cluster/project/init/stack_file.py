@@ -8,19 +8,13 @@ from collections.abc import Mapping
 import yaml
 
 from etcd_cluster.common.invocation import manual_page
-from etcd_cluster.common.quantities import format_duration
-from etcd_cluster.config.certificates import AuthorityLifetime
 from etcd_cluster.config.json_schema import SCHEMA_FILE
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.project.init.members import Keys
 
 SCHEMA_LINK = f"# yaml-language-server: $schema=./{SCHEMA_FILE}\n"
 HEADING = f"# 'pulumi up' applies each edit. {manual_page('configuration')} has every key.\n"
-KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
-LONG_VALIDITY = {"leaf": {"validity": format_duration(AuthorityLifetime().validity)}}
 COMMENTS = {
-    "certificates": "As long as the authorities, so a cluster that nobody touches does not expire.",
-    "settings": "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s.",
     "limits": "Emulated VMs are slow, and their clocks drift.",
 }
 LONGEST_NAME = 32

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from etcd_cluster.advice.errors import OperationError, ScriptError
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.observe.accounts import read_accounts
 from etcd_cluster.observe.last_good import read_last_good
 from etcd_cluster.plan.client_hosts.restore import refuse_manifest_copies
 from etcd_cluster.plan.planner import refuse_foreign
@@ -24,6 +25,7 @@ from etcd_cluster.plan.restore.snapshot import (
     refuse_disabling,
     refuse_distant_minors,
     refuse_later_data,
+    refuse_losing_authentication,
 )
 from etcd_cluster.plan.restore.steps import Snapshot
 from etcd_cluster.snapshot.clients import read_snapshot_clients
@@ -77,8 +79,11 @@ async def prepare_restore(
         await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
         restored = await choose_file_sets(request, desired, observation, contents.minor, hosts)
-        accounts = None if _starts_without_authentication(request, desired) else contents.accounts
+        keeps_switch = not _starts_without_authentication(request, desired)
+        accounts = contents.accounts if keeps_switch else None
         _check_snapshot(contents.minor, accounts, observation, desired, restored)
+        if keeps_switch and accounts is None:
+            await _check_authentication_is_off(observation, desired, hosts)
         quota = await _check_file_sets(contents.size, observation, restored, hosts)
         clients = await read_snapshot_clients(
             desired.names[0], RESTORED, hosts, desired.limits.whole
@@ -244,6 +249,14 @@ def _check_snapshot(
         or refuse_authentication(accounts, desired)
     )
     if refusal:
+        raise refusal.error()
+
+
+async def _check_authentication_is_off(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    observed = await read_accounts(observation, desired, hosts)
+    if refusal := refuse_losing_authentication(observed, desired):
         raise refusal.error()
 
 

@@ -190,6 +190,8 @@ class Proposal:
         elif self.auth_limits is not None:
             rights = "; ".join(self.auth_limits) or "all clients can read and write all keys"
             yield f"Authentication: it is on, with the users of the snapshot: {rights}."
+        else:
+            yield "Authentication: it is off in the snapshot. Every client can use all keys."
 
     def _hosts_line(self) -> str:
         hosts = [f"{name} ({self.addresses[name]})" for name in self.members]

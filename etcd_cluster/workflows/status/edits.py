@@ -1,6 +1,6 @@
 """Finds pending edits, by comparing the stack's configuration with what its last run recorded."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.invocation import quoted_pulumi
@@ -9,7 +9,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_values
 from etcd_cluster.environments.edits import Edit, applied_values, find_edits, with_rollout_values
 from etcd_cluster.stack import current_config, export
-from etcd_cluster.stack.default_profile import default_profile
+from etcd_cluster.stack.defaults import with_defaults
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import LastRun, RecordedInput
 from etcd_cluster.state.subject import is_in_program
@@ -63,7 +63,7 @@ def read_edits(stack: str, desired: Desired) -> WaitingEdits:
         return WaitingEdits(errors=str(error))
     except OperationError as error:
         return WaitingEdits(not_checked=error.problem)
-    spec = replace(spec, profile=spec.profile or default_profile(cluster.last_run))
+    spec = with_defaults(spec, cluster.last_run, cluster.resources)
     return WaitingEdits(keys=edited_keys(spec, cluster.last_run, recorded))
 
 

@@ -21,7 +21,7 @@ from etcd_cluster.plan.restore.participants import participants
 from etcd_cluster.plan.restore.patroni import PatroniSigns
 from etcd_cluster.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.snapshot.contents import SnapshotContents
-from etcd_cluster.state.accounts import READ, Accounts, Permission
+from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.restores import Origin, RestoreRecord, SnapshotClients
@@ -62,6 +62,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
         return ()
 
     snapshot_has(monkeypatch, SnapshotContents())
+    cluster_has(monkeypatch, ObservedAccounts(accounts=Accounts()))
 
     def connected(_options: object, _desired: object, work: Callable) -> object:
         async def use() -> object:
@@ -82,6 +83,10 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
 def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: SnapshotContents) -> None:
     monkeypatch.setattr(prepare, "read_on_host", lambda *_: asyncio.sleep(0, contents))
+
+
+def cluster_has(monkeypatch: pytest.MonkeyPatch, observed: ObservedAccounts) -> None:
+    monkeypatch.setattr(prepare, "read_accounts", lambda *_: asyncio.sleep(0, observed))
 
 
 def question(capsys: pytest.CaptureFixture[str], *argv: str, **desired: object) -> str:
@@ -364,3 +369,20 @@ def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
         answered("--yes")
     assert not (tmp_path / FILE).exists()
+
+
+@pytest.mark.parametrize(
+    ("observed", "root_tools"),
+    [
+        (ObservedAccounts(accounts=Accounts(), is_enabled=True), False),
+        (ObservedAccounts(complaint="etcdserver: permission denied"), False),
+        (ObservedAccounts(complaint="no member has quorum"), True),
+    ],
+)
+def test_a_snapshot_without_authentication_turns_it_off_only_on_request(
+    observed: ObservedAccounts, root_tools: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster_has(monkeypatch, observed)
+    with pytest.raises(RefusalError, match=r"(?s)would turn authentication off.*--disable-auth"):
+        answered("--yes", root_tools=root_tools)
+    assert "Every client can use all keys" in question(capsys, "--disable-auth", root_tools=root_tools)

@@ -18,6 +18,7 @@ from etcd_cluster.config.values import configured_values
 from etcd_cluster.environments.edits import APPLIED, configuration_record
 from etcd_cluster.plan.findings import verdict
 from etcd_cluster.stack import current_config, export
+from etcd_cluster.stack.defaults import with_defaults
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import SECRET, SIGNATURE, LastRun
 from etcd_cluster.workflows.status.edits import edited_keys
@@ -94,7 +95,7 @@ def test_the_program_records_as_a_secret_what_another_process_finds_unedited() -
     output = run(config)["c component"].outputs[APPLIED]
     assert output == {
         SIGNATURE: SECRET,
-        "value": last_run(replace(parse(config), profile="kubernetes")).applied_configuration,
+        "value": last_run(with_defaults(parse(config), LastRun(), ())).applied_configuration,
     }
 
 

@@ -17,7 +17,7 @@ from tests.engine.helpers.stack import Stack
 @pytest.fixture(scope="module")
 def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
     lab("restic")
-    config = machines.config("test", clients=access.CLIENTS, backup=access.BACKUP)
+    config = machines.config("test", clients=access.CLIENTS, backup=access.BACKUP, authentication=False)
     made = Stack("access", tmp_path_factory.mktemp("access"), config)
     made.secret("ssh.private_key", machines.key)
     made.up()

@@ -14,13 +14,52 @@ from tests.engine.helpers.access import BACKUP, NAMES, files_of, rights_of, urls
 from tests.engine.helpers.members import etcdctl, ids, named, processes, set_members, voters, wait_until
 from tests.engine.helpers.sshd import PROXY
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
+from tests.engine.helpers.writes import writing_to
 from tests.helpers.company_ca import LAST_CA, root_ca
-from tests.helpers.released import V0_2_0, V0_3_0, V0_4_0, V0_5_0, V0_6_0, V0_7_0, V0_8_0, V0_9_0, VERSIONS, checkout
+from tests.helpers.released import (
+    V0_2_0,
+    V0_3_0,
+    V0_4_0,
+    V0_5_0,
+    V0_6_0,
+    V0_7_0,
+    V0_8_0,
+    V0_9_0,
+    V0_10_0,
+    VERSIONS,
+    checkout,
+)
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
-# The resources that record the text of the recovery page, and the scripts of the installations.
-PAGE_AND_SCRIPTS = {"test-last-backup", *(f"test-{name}-install" for name in NAMES)}
+
+
+def upgrade(stack: Stack, machines: Machines, *names: str) -> None:
+    """Continue the stack with the current program. Each member restarts once, and no client needs new files."""
+    before, running, members = stack.outputs(), processes(machines, *names), ids(machines)
+    copy = stack.file.with_name("files of the client")
+    copy.mkdir()
+    files = {"ca.crt": "ca_certificate", "client.crt": "admin_certificate", "client.key": "admin_key"}
+    for file, output in files.items():
+        (copy / file).write_text(before[output])
+    stack.program = PROJECT
+    stack.operation("status")
+    preview = stack.pulumi("preview")
+    assert sorted(re.findall(r"restart (m\d)", preview)) == sorted(names)
+    replaced = re.findall(r"^ (?:\+-|-\+|- ) +\S+ (\S+) (?:replace|delete)", preview, re.MULTILINE)
+    assert [name for name in replaced if not name.endswith("-certificate")] == []
+    with writing_to({name: urls(machines)[name] for name in names}, copy) as writer:
+        stack.up()
+        report = writer.finish()
+    assert len(names) == 1 or report.everyone.failed == 0
+    stack.pulumi("preview", "--expect-no-changes")
+    after = stack.outputs()
+    assert after["etcd_cluster_version"] == VERSION
+    assert [key for key in ("cluster_id", "ca_certificate", "admin_key") if after[key] != before[key]] == []
+    assert "safe_defaults" not in after
+    assert ids(machines) == members
+    assert not processes(machines, *names).items() & running.items()
+    assert rights_of(copy, urls(machines)["m1"]) == "www"
 
 
 @pytest.fixture(scope="module")
@@ -49,15 +88,13 @@ def cluster(machines: Machines, released: Path, tmp_path: Path) -> Stack:
 
 
 @pytest.mark.soak
-def test_a_cluster_of_the_first_release_needs_no_restart(cluster: Stack, machines: Machines) -> None:
-    before = processes(machines, "m1", "m2", "m3")
-    preview = cluster.pulumi("preview")
-    assert "restart m" not in preview  # changed scripts update each member without a restart
-    assert "replace" not in preview
+def test_a_cluster_of_the_first_release_keeps_its_members(cluster: Stack, machines: Machines) -> None:
+    members = ids(machines)
     kill_up_at(cluster, "-install updating")  # only some resources have moved below the component
-    assert not re.search(r"replace|delete\b", cluster.pulumi("preview"))
+    assert not re.search(r"(?<!-certificate) (replace|delete) *$", cluster.pulumi("preview"), re.MULTILINE)
     cluster.up()
-    assert processes(machines, "m1", "m2", "m3") == before
+    assert ids(machines) == members
+    before = processes(machines, "m1", "m2", "m3")
     cluster.pulumi("preview", "--expect-no-changes")
     set_members(cluster, machines, named("m1", "m2", "m4"))
     cluster.up()
@@ -91,10 +128,9 @@ def second(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPath
 
 
 @pytest.mark.soak
-def test_a_stack_of_the_second_release_keeps_its_members_and_its_backup(second: Stack) -> None:
+def test_a_stack_of_the_second_release_keeps_its_members_and_its_backup(second: Stack, machines: Machines) -> None:
     stored = json.loads(second.operation("backup", "--json").stdout)["id"]
-    second.program = PROJECT
-    assert not re.search("(restart|remove) m| (replaced|deleted)", second.up())
+    upgrade(second, machines, *NAMES)
     assert " passed " in second.operation("drill", stored).stdout
 
 
@@ -155,22 +191,18 @@ def test_a_stack_of_the_third_release_keeps_its_members_until_rebuild_is_raised(
     login = {key: machines.config("test")["members"]["m4"][key] for key in ("address", "host_key")}
     app = {"access": {"write": ["/calico/"]}, "hosts": {"m4": login}, "directory": "/etc/app"}
     app["reload"] = "echo reloaded >>/root/reloads"
-    state_of_app = "cat /root/reloads; sha256sum /etc/app/*"
+    state_of_app = "sha256sum /etc/app/{ca.crt,client.key,endpoints}"
     third.configure({"authentication": True, "clients": {"apiserver": {"access": "all"}, "app": app}, "backup": BACKUP})
     set_rebuild_of_m2(third, machines, 1)
     third.up()
     assert third.output("etcd_cluster_version") == "0.3.0"
     machines.run("m1", "etcdctl put written before-the-upgrade")
     stored = json.loads(third.operation("backup", "--json").stdout)["id"]
-    running, members, client = processes(machines, *NAMES), ids(machines), machines.run("m4", state_of_app)
+    members, client = ids(machines), machines.run("m4", state_of_app)
 
-    third.program = PROJECT
-    third.operation("status")
-    assert not re.search("(restart|remove) m|to (replace|delete)", third.pulumi("preview"))
-    third.up()
-    assert third.output("etcd_cluster_version") == VERSION
-    third.pulumi("preview", "--expect-no-changes")
-    assert (processes(machines, *NAMES), ids(machines), archives(machines)) == (running, members, [0, 0, 0])
+    upgrade(third, machines, *NAMES)
+    running = processes(machines, *NAMES)
+    assert archives(machines) == [0, 0, 0]
     assert machines.run("m4", state_of_app) == client
     assert stored in [one["id"] for one in json.loads(third.operation("backups", "--json").stdout)]
 
@@ -195,15 +227,11 @@ def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_l
     stack.program = checkout(tmp_path_factory.mktemp("0.4.0"), V0_4_0)
     stack.up()
     assert stack.output("etcd_cluster_version") == "0.4.0"
-    certificate = "cat /opt/etcd/ssl/server.crt"
-    before = processes(machines, *NAMES), machines.run("m2", certificate), stack.output("endpoints")
+    served_names = "openssl x509 -noout -ext subjectAltName -in /opt/etcd/ssl/server.crt"
+    before = machines.run("m2", served_names), stack.output("endpoints")
 
-    stack.program = PROJECT
-    stack.operation("status")
-    assert not re.search("(restart|remove) m|to (replace|delete)", stack.pulumi("preview"))
-    stack.up()
-    stack.pulumi("preview", "--expect-no-changes")
-    assert (processes(machines, *NAMES), machines.run("m2", certificate), stack.output("endpoints")) == before
+    upgrade(stack, machines, *NAMES)
+    assert (machines.run("m2", served_names), stack.output("endpoints")) == before
 
     for name in NAMES:
         machines.run(name, "echo '127.0.0.1 localhost' >/etc/hosts")  # as cloud-init does at a boot
@@ -224,16 +252,12 @@ def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_pre
         stack.program = checkout(tmp_path_factory.mktemp("0.5.0"), V0_5_0)
         stack.up()
         assert stack.output("etcd_cluster_version") == "0.5.0"
-        running = processes(machines, "m1")
 
         stack.program = PROJECT
-        stack.operation("status")
         stack.configure({"settings": {"quota": "512MiB"}})
         assert re.search(r"settings\.quota +256MiB -> 512MiB", stack.pulumi("preview"))
         stack.configure({"settings": {"quota": "256MiB"}})
-        assert not re.search(r"(restart|remove) m|\d (replaced|deleted)", stack.up())
-        stack.pulumi("preview", "--expect-no-changes")
-        assert processes(machines, "m1") == running
+        upgrade(stack, machines, "m1")
         stack.forget()
 
 
@@ -254,20 +278,12 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
         for request in (tmp_path / "requests").glob("*.csr"):
             request.with_suffix(".crt").write_text(issuing.sign(request.read_text(), LAST_CA) + issuing.chain)
         stack.up()
-        before, running = stack.outputs(), processes(machines, *NAMES)
+        before = stack.outputs()
         assert before["etcd_cluster_version"] == "0.6.0"
         assert issuing.certificate in before["ca_certificate"]
         stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
 
-        stack.program = PROJECT
-        stack.operation("status")
-        assert not re.search("(restart|remove) m|to (replace|delete)", stack.pulumi("preview"))
-        stack.up()
-        stack.pulumi("preview", "--expect-no-changes")
-        after = stack.outputs()
-        assert after["etcd_cluster_version"] == VERSION
-        assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
-        assert processes(machines, *NAMES) == running
+        upgrade(stack, machines, *NAMES)
         assert "max-learners: 2" in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
         assert " passed " in stack.operation("drill", stored).stdout
         stack.forget()
@@ -276,7 +292,7 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 @pytest.mark.usefixtures("the_lab")
 @pytest.mark.parametrize(
     "commit",
-    [pytest.param(V0_7_0, marks=pytest.mark.soak), pytest.param(V0_8_0, marks=pytest.mark.soak), V0_9_0],
+    [*(pytest.param(commit, marks=pytest.mark.soak) for commit in (V0_7_0, V0_8_0, V0_9_0)), V0_10_0],
     ids=VERSIONS.get,
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
@@ -289,31 +305,23 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.secret("ssh.private_key", machines.key)
         stack.program = checkout(tmp_path_factory.mktemp("release"), commit)
         stack.up()
-        before, running = stack.outputs(), processes(machines, *NAMES)
-        assert before["etcd_cluster_version"] == VERSIONS[commit]
+        assert stack.output("etcd_cluster_version") == VERSIONS[commit]
         stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
 
-        stack.program = PROJECT
-        stack.operation("status")
-        preview = stack.pulumi("preview")
-        assert not re.search("(restart|remove) m|to (replace|delete)", preview)
-        created = re.findall(r"^ \+ +\S+ (\S+) create", preview, re.MULTILINE)
-        assert sorted(created) == ["test-logins", "test-run"]
-        expected = {"test-client-files", *PAGE_AND_SCRIPTS}  # the first records the version of the program
-        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
-        stack.up()
-        stack.pulumi("preview", "--expect-no-changes")
-        after = stack.outputs()
-        assert after["etcd_cluster_version"] == VERSION
-        assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
-        assert processes(machines, *NAMES) == running
+        checks = [one for one in stack.resources() if one["urn"].endswith("-preflight") and one["custom"]]
+
+        upgrade(stack, machines, *NAMES)
+        modified = {one["urn"]: one.get("modified") for one in stack.resources()}
+        assert [modified[check["urn"]] for check in checks] == [check["modified"] for check in checks] != []
+        assert json.loads(stack.operation("clients", "--json").stdout)["authentication"] is False
+        assert "auto-compaction-mode" not in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
         assert " passed " in stack.operation("drill", stored).stdout
         stack.forget()
 
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
-@pytest.mark.parametrize("commit", [V0_7_0, V0_8_0, V0_9_0], ids=VERSIONS.get)
+@pytest.mark.parametrize("commit", [V0_7_0, V0_8_0, V0_9_0, V0_10_0], ids=VERSIONS.get)
 def test_destroy_removes_a_cluster_of_a_recent_release_without_an_up(
     commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -333,7 +341,7 @@ def test_a_rebuild_that_has_failed_with_the_third_release_is_finished(third: Sta
     set_members(third, machines, named(*NAMES))
     third.up()
     machines.run("m1", "etcdctl put written before-the-damage")
-    running = processes(machines, "m1", "m3")
+    members = ids(machines)
     machines.run("m2", f"systemctl stop etcd; {DAMAGE['log']}; systemctl start --no-block etcd")
     wait_until("etcd has failed again", lambda: machines.run("m2", "systemctl show etcd -P NRestarts") != "0\n")
     assert "`members.m2.rebuild`" in third.attempt_operation("status").stdout
@@ -346,5 +354,29 @@ def test_a_rebuild_that_has_failed_with_the_third_release_is_finished(third: Sta
     third.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
     third.operation("status")
     assert (voters(machines), archives(machines)) == ([*NAMES], [0, 1, 0])
-    assert processes(machines, "m1", "m3") == running
+    assert [name for name, number in ids(machines).items() if number != members[name]] == ["m2"]
     assert etcdctl(machines, "m2", "get written")["count"] == 1
+
+
+@pytest.mark.soak
+@pytest.mark.usefixtures("the_lab")
+def test_a_stack_without_authentication_removes_a_client_only_with_the_printed_key(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    with made("released", 1) as machines:
+        stack = Stack("released-open", tmp_path, machines.config("test", clients={"app": {}}))
+        stack.secret("ssh.private_key", machines.key)
+        stack.program = checkout(tmp_path_factory.mktemp("release"), V0_10_0)
+        stack.up()
+        copies, url = stack.program / ".clients" / stack.name, urls(machines)["m1"]
+        stack.program = PROJECT
+        stack.configure({"clients": {"calico": {"access": {"write": ["/calico/"]}}}})
+        state = stack.resources()
+        refusal = stack.failed_up()
+        assert "the removed client app would keep access to all keys, and calico would not be limited" in refusal
+        assert stack.urns() == {one["urn"] for one in state}
+        stack.set_key(*re.search(r"config set .*etcd-cluster:(\S+) (\S+)", refusal).groups())
+        stack.up()
+        folders = (copies / "app", copies / "apiserver", files_of(stack, "calico"))
+        assert [rights_of(folder, url) for folder in folders] == ["---", "www", "-w-"]
+        stack.forget()

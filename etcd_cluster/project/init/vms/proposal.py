@@ -20,7 +20,7 @@ from etcd_cluster.project.init.logins import with_secrets
 from etcd_cluster.project.init.members import Keys
 from etcd_cluster.project.init.proposal import StackProposal, require_sources
 from etcd_cluster.project.init.request import InitRequest
-from etcd_cluster.project.init.stack_file import KUBERNETES_SETTINGS, LONG_VALIDITY, cluster_name
+from etcd_cluster.project.init.stack_file import cluster_name
 from etcd_cluster.project.init.vms import addresses, hypervisors, image
 from etcd_cluster.project.init.vms.hypervisors import NamedHypervisor
 from etcd_cluster.project.init.vms.routes import find_routes
@@ -31,7 +31,7 @@ DEFAULT_SIZE = 3
 # The configuration is checked before the download, which takes minutes.
 UNPINNED_IMAGE = {"source": image.DEFAULT_IMAGE, "sha256": "a" * SHA256_DIGITS}
 FOR_EMULATION: Keys = {
-    "settings": KUBERNETES_SETTINGS | {"heartbeat_interval": "500ms", "election_timeout": "5s"},
+    "settings": {"heartbeat_interval": "500ms", "election_timeout": "5s"},
     "machine": {"vcpus": 1},
     "limits": {"connect": "60s", "observe": "120s", "boot": "1200s", "step": "900s"},
     "preflight": {"skip": ["clock"]},  # emulated clocks drift apart during the boot
@@ -74,7 +74,6 @@ def propose_vm_stack(request: InitRequest, stack: str, uris: Sequence[str]) -> S
         config["backup"] = backup_keys(request, ARCHITECTURE, _pushed, routes.store_key)
     if request.open_firewall:
         config["open_firewall"] = True
-    config |= {"certificates": LONG_VALIDITY, "settings": KUBERNETES_SETTINGS}
     if _emulating(named):
         config |= FOR_EMULATION
     valid_spec(with_secrets(config, routes.secrets))
