@@ -43,7 +43,7 @@ def test_a_limit_holds_and_the_cluster_can_be_left_alone(stack: Stack, machines:
     assert clients["calico"]["permissions"] == ["read and write /calico/"]
     assert (clients["root"]["origin"], clients["root"]["hosts"]) == ("members", ["m1"])
     assert datetime.fromisoformat(clients["calico"]["expires"]) > datetime.now(UTC) + timedelta(days=3600)
-    assert re.search("auto-compaction-retention: .?(8h|28800)", machines.run("m1", "cat /opt/etcd/cfg/etcd.yml"))
+    assert 'auto-compaction-retention: "28800s"' in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
     backlog = machines.run("m1", "ss -Hltn 'sport = 2379'").split()[2]
     assert backlog == machines.run("m1", "cat /proc/sys/net/core/somaxconn").strip()
 

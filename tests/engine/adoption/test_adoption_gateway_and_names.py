@@ -60,7 +60,9 @@ def follow_the_advice_on_authentication(machines: Machines, folder: Path) -> Non
         machines.run(member, "echo ETCD_CLIENT_CERT_AUTH=true >>/etc/etcd.env && systemctl restart etcd")
     for arguments in former.printed_user_commands(advice):
         former.former_etcdctl(machines, f"--user root:secret {arguments}")
-    assert "has no key `authentication`" in former.init(machines, folder / "granted", "m1")[0].text
+    former.init(machines, folder / "granted", "m1")
+    [written] = (folder / "granted").glob("Pulumi.*.yaml")
+    assert "etcd-cluster:authentication: true" in written.read_text()
     former.former_etcdctl(machines, "auth disable")
 
 

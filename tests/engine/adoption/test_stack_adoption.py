@@ -35,10 +35,13 @@ def test_a_new_stack_adopts_a_cluster_with_its_backups_and_the_former_stack_cann
         assert f"etcd-cluster:adopt {outputs['cluster_id']}" in new.failed_up()
         new.pulumi("config", "rm", "etcd-cluster:restored_cluster")
         new.configure({"adopt": outputs["cluster_id"]})
-        assert "the hosts make backups into /srv/shared/etcd" in new.failed_up()
+        refusal = new.failed_up()
+        assert "the hosts make backups into /srv/shared/etcd" in refusal
+        assert "etcd-cluster:authentication true" in refusal
+        assert "settings.auto_compaction" in refusal
         assert processes(machines, *NAMES) == running
 
-        new.configure({"backup": BACKUP})
+        new.configure({"backup": BACKUP, **former.DEFAULTS_OF_LOST_STACK})
         assert "They are now in .recovery/after-adoption/clients-" in new.up()
         assert (new.output("backup_password"), listed(machines)) == (outputs["backup_password"], members)
         assert outputs["backup_password"] not in new.pulumi("stack", "export")

@@ -14,10 +14,6 @@ WITHOUT_BUS = "systemctl mask --now dbus.socket dbus.service && rm -f /run/dbus/
 LEFT = (
     "ls -d /run/etcd-*-sandbox /opt/etcd/data/rescue 2>/dev/null; systemctl list-units --all --no-legend '*-sandbox*'"
 )
-AUTHENTICATION = """
-for user in root m1-tools; do etcdctl user add "$user" --no-password && etcdctl user grant-role "$user" root; done
-etcdctl auth enable
-"""
 
 
 @pytest.fixture(scope="module")
@@ -48,9 +44,9 @@ def test_the_timer_of_the_drill_has_a_fixed_time_of_day(stack: Stack, machines: 
 
 
 def test_a_drill_passes_after_a_compaction_and_with_authentication(stack: Stack, machines: Machines) -> None:
-    machines.run("m1", f"etcdctl put a 1 && etcdctl put a 2 && /opt/etcd/check/compact && {AUTHENTICATION}")
+    machines.run("m1", "etcdctl put a 1 && etcdctl put a 2 && /opt/etcd/check/compact")
+    assert "Authentication Status: true" in machines.run("m1", "etcdctl auth status")
     backup = json.loads(stack.operation("backup", "--json").stdout)
-    machines.run("m1", "etcdctl auth disable")
     drill = json.loads(stack.operation("drill", backup["id"], "--json").stdout)
     assert (drill["ended"], drill["reason"]) == ("passed", "")
     assert machines.run("m1", LEFT) == ""

@@ -67,4 +67,4 @@ def test_kubernetes_keeps_writing(machines: Machines, stack: Stack, tmp_path_fac
     stack.operation("status")
 
     name_client(stack, machines, "second")
-    assert "an earlier client had this name: second" in one_line(stack.pulumi("preview"))
+    assert "a removed client had this name: second" in one_line(stack.failed_up())

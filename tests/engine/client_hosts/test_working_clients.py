@@ -35,6 +35,7 @@ def configure_client(stack: Stack, machines: Machines, prefix: str = "/app/", na
 def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
     shutil.copy(PROJECT / ".cache/release" / VERSION / "etcdctl", shared_folder(machines))
     keys = {"certificates": {"clients": []}, "limits": {"quiet": "1s"}, "allow": ["no_backups"]}
+    keys["authentication"] = False  # a test turns it on
     created = Stack("working", tmp_path_factory.mktemp("working"), machines.config("test", **keys))
     created.secret("ssh.private_key", machines.key)
     set_members(created, machines, named(*MEMBERS))

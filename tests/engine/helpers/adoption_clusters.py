@@ -40,6 +40,12 @@ find /opt /etc/systemd/system /etc/kubernetes /etc/fstab /etc/hosts /root ! -pat
 pgrep -x etcd
 """
 
+# An adopted cluster gets no defaults, so a new stack must state those of the stack that it replaces.
+DEFAULTS_OF_LOST_STACK = {
+    "authentication": True,
+    "settings": {"auto_compaction": {"mode": "periodic", "retention": "8h"}},
+}
+
 
 def addresses(machines: Machines) -> dict[str, str]:
     return {machine["name"]: machine["address"] for machine in machines.machines}

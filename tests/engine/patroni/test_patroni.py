@@ -46,7 +46,7 @@ def creates_config_map(name: str) -> bool:
 def test_patroni_keeps_its_leader_key_beside_an_api_server_that_compacts(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
-    stack.configure({"clients": access.CLIENTS})
+    stack.configure({"clients": access.CLIENTS, "authentication": False})
     stack.up()
     files = access.files_of(stack, "patroni")
     patroni_log, api_log = tmp_path / "patroni.log", tmp_path / "apiserver.log"

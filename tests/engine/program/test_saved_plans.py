@@ -57,6 +57,8 @@ def test_a_plan_replaces_a_member(cluster: Stack, machines: Machines) -> None:
 def test_a_plan_turns_authentication_on_and_reaches_the_host_of_a_client(cluster: Stack, machines: Machines) -> None:
     host = {key: machines.machines[2][key] for key in ("address", "host_key")}
     client = {"hosts": {"db": host}, "directory": "/etc/app", "access": {"write": ["/app/"]}, "gateway": True}
+    cluster.configure({"authentication": False})
+    assert "turn authentication off" in cluster.planned_up()
     cluster.configure({"authentication": True, "clients": {"app": client, "apiserver": {"access": "all"}}})
     assert "turn authentication on" in cluster.planned_up()
     assert "endpoints" in machines.run("m3", "ls /etc/app")
