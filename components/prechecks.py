@@ -25,7 +25,11 @@ from etcd_cluster.components.pki.company import Signatures, read_signatures
 from etcd_cluster.components.pki.expected import ExpectedPki
 from etcd_cluster.components.pki.rotation import check_revocation
 from etcd_cluster.components.stack import neighbours, protection
-from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
+from etcd_cluster.components.stack.applied import (
+    known_changes,
+    refuse_fixed_keys,
+    refuse_new_limits,
+)
 from etcd_cluster.components.stack.defaults import with_recorded_defaults
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import reviewed_refusals
@@ -83,6 +87,7 @@ def _settle_configuration(late: LateSpec, state: RecordedState) -> tuple[Adoptio
     late.spec = adoption.effective(spec, phases.now)
     if current_run().applies_configuration:
         refuse_unenforced_access(late.spec, state.last, phases.now)
+        refuse_new_limits(spec, state)
     return adoption, phases
 
 

@@ -15,6 +15,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import Values, configured_values
 from etcd_cluster.environments import edits
 from etcd_cluster.environments.values import feature_values
+from etcd_cluster.review.access_limits import new_limit_refusal
 from etcd_cluster.review.changes import Changes, with_secrets
 from etcd_cluster.review.fixed import fixed_keys_refusal
 from etcd_cluster.stack import project
@@ -64,6 +65,12 @@ def plain_changes(spec: ClusterSpec, state: RecordedState) -> Changes:
 def refuse_fixed_keys(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
     if refusal := fixed_keys_refusal(plain_changes(spec, state)):
+        raise messages.RefusedRunError(refusal)
+
+
+def refuse_new_limits(spec: ClusterSpec, state: RecordedState) -> None:
+    """Raise RunError if this run would limit a client that could still read other keys."""
+    if refusal := new_limit_refusal(plain_changes(spec, state)):
         raise messages.RefusedRunError(refusal)
 
 

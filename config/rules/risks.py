@@ -18,7 +18,12 @@ def risk_warnings(spec: ClusterSpec) -> list[str]:
 def _release_faults(spec: ClusterSpec) -> Iterator[str]:
     if fault := known_fault(spec.version):
         yield fault
-    if spec.configuration.authentication and (fault := authentication_fault(spec.version)):
+    has_limits = any(one.access and one.access.prefixes for one in spec.clients.values())
+    if (
+        spec.configuration.authentication
+        and has_limits
+        and (fault := authentication_fault(spec.version))
+    ):
         yield fault
 
 

@@ -104,7 +104,6 @@ def authentication_fault(version: Version) -> str:
     if version >= repaired:
         return ""
     return (
-        f"etcd {version} lets a client read keys outside of its prefixes, "
-        "also with `authentication: true`. "
+        f"etcd {version} lets a client read keys outside of its prefixes. "
         f"Change release to {repaired} or a later release of {version.minor}"
     )

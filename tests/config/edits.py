@@ -144,7 +144,12 @@ EXAMPLES: list[tuple[dict[str, Any], dict[str, Any]]] = [
         },
     ),
     (
-        {"clients.x": CLIENT | {"access": {"read": ["/a/"]}}, "authentication": True, "ssh": SSH},
+        {
+            "clients.x": CLIENT | {"access": {"read": ["/a/"]}},
+            "authentication": True,
+            "ssh": SSH,
+            "release.version": "3.6.18",
+        },
         {
             **below("clients.x.hosts.x", LOGIN | {"address": "192.0.2.9", "host_key": host_key(9), "jump": JUMP}),
             **below("clients.x", {"directory": "/y", "owner": "app", "reload": "true", "check": "true"}),

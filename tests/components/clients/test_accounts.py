@@ -12,7 +12,7 @@ from etcd_cluster.etcd import files
 from tests.components.stacks import RELEASE, existing, own_program, recorded_state
 from tests.helpers.program import run
 
-CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
+CONFIG = {"name": "c", "release": RELEASE | {"version": "3.6.18"}, "members": existing("m1")}
 CLIENTS = {"apiserver": {"access": "all"}, "patroni": {"access": {"write": ["/service/"]}, "gateway": True}}
 SECRET = "4dabf18193072939515e22adb298388d"  # marks a secret in Pulumi's inputs
 
@@ -43,7 +43,7 @@ def test_a_password_can_be_an_output(tmp_path: Path) -> None:
     lines = (
         f"clients = {CLIENTS}",
         "clients['patroni']['password'] = pulumi.Output.secret('their-own')",
-        f"Cluster('c', release={RELEASE}, members={existing('m1')}, authentication=True, clients=clients, probe=False)",
+        f"Cluster('c', **{CONFIG}, authentication=True, clients=clients, probe=False)",
     )
     program = run({}, program=own_program(tmp_path, *lines))
     assert rollout_input(program)["users"][-1]["password"] == "their-own"
@@ -69,3 +69,9 @@ def test_a_member_with_the_name_of_a_user_serves_another_one_and_restarts_for_it
         served = program[f"c-{name}-credentials-server-request"].inputs["subject"]["commonName"]
         found[served] = file_set["restart"] != files.restart_digest(file_set["release"], plain, trust)
     assert found == {"member admin": True, "m2": False, "member root": True}
+
+
+@pytest.mark.slow
+def test_a_new_cluster_with_limits_is_refused_on_a_release_that_ignores_them() -> None:
+    with pytest.raises(AssertionError, match="the `access` of patroni would not hold"):
+        run(CONFIG | {"release": RELEASE, "clients": CLIENTS})

@@ -14,7 +14,7 @@ from tests.helpers.program import run
 
 pytestmark = pytest.mark.slow
 
-CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
+CONFIG = {"name": "c", "release": RELEASE | {"version": "3.6.18"}, "members": existing("m1")}
 FIRST = {"cluster_id": "c1"}  # outputs of the first release, which had no profiles
 EARLIER = {"etcd_cluster_version": VERSION}
 LATER = EARLIER | {"etcd_cluster_profile": "kubernetes"}
