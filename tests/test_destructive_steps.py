@@ -40,6 +40,7 @@ SCRIPTS = {
     "reboot": (PLANNED, "lock_maintenance", "require_no_forced_cluster"),
     "replace_data": (PLANNED, "restore_not_begun", "started_during_restore"),
     "rescue_snapshot": (PLANNED, "etcd_may_serve"),
+    "restart": (PLANNED,),
     "return_previous_data": (PLANNED, "abort_not_begun", "started_during_abort"),
     "rollback": (PLANNED, "file_set_deleted"),
     "start": (PLANNED,),

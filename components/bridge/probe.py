@@ -32,6 +32,7 @@ from etcd_cluster.plan.preview.blocked import may_prepare_restore
 from etcd_cluster.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.plan.preview.preview import Preview, preview
 from etcd_cluster.plan.preview.summary import describe_cluster, describe_evidence
+from etcd_cluster.plan.rollout.restarts import due_restarts
 from etcd_cluster.plan.steps import Pause, Refusal
 from etcd_cluster.plan.unreachable import can_skip_unreachable, left_out_text
 from etcd_cluster.review.cautions import find_cautions
@@ -225,7 +226,7 @@ def is_repair_needed(result: ProbeResult) -> bool:
         return False
     if _has_slow_host(result.observation):
         return True  # the rollout waits for limits.observe
-    if result.observation.has_failed_client:
+    if result.observation.has_failed_client or due_restarts(result.observation, result.desired):
         return True
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):

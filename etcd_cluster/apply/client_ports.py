@@ -7,7 +7,7 @@ from etcd_cluster.observe.links import with_client_ports
 from etcd_cluster.plan.findings.refusals import refuse_findings
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
 from etcd_cluster.plan.maintenance.steps import Defragment, Reboot
-from etcd_cluster.plan.steps import Plan, Refusal, Roll, Step
+from etcd_cluster.plan.steps import Plan, Refusal, Restart, Roll, Step
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.finding import ClusterFinding
@@ -51,5 +51,6 @@ class PortWatch:
 
 def _interrupts(step: Step, observation: Observation) -> bool:
     """Return whether the step temporarily takes a serving member away from its clients."""
-    pauses = step.restarted if isinstance(step, Roll) else isinstance(step, Defragment | Reboot)
+    is_restart = isinstance(step, Roll) and step.restarted
+    pauses = is_restart or isinstance(step, Defragment | Reboot | Restart)
     return pauses and any(host.name in step.members for host in observation.hosts_with_quorum)

@@ -22,7 +22,6 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.findings import with_inspections
 from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.votes import observe_with_votes
-from etcd_cluster.plan.accounts.order import watch_reminders
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.plan.lost_quorum import restore_options
@@ -48,13 +47,12 @@ async def converge(
     warn: Callable[[str], None] = print_progress,
     planner: Planner = plan,
     *,
-    is_new: bool = False,
     is_edited: bool = False,
 ) -> RolloutOutput:
     """Bring the cluster to the desired state, or raise OperationError.
 
-    `is_new` means that no client has used the cluster yet. `is_edited` means that Pulumi may have
-    changed something, so that the clients must be tried even if the plan is empty.
+    `is_edited` means that Pulumi may have changed something, so that the clients must be tried even
+    if the plan is empty.
     """
     done: list[Step] = []
     clients = ClientWatch(desired, hosts)
@@ -78,7 +76,6 @@ async def converge(
         *endpoint_reminders(done, observation, desired),
         *missing_name_warnings(observation, desired),
         *config_map_reminders(done, observation, desired),
-        *(() if is_new else watch_reminders(done)),
         *([left_out_warning(observation, desired)] if observation.unreachable else ()),
     )
     linked = await with_links(observation, desired, hosts)

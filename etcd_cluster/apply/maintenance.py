@@ -6,6 +6,7 @@ from contextlib import suppress
 from etcd_cluster.advice.errors import ChangedError, ScriptError, UnreachableError
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.leader import keep_snapshot
+from etcd_cluster.apply.rollout.restart import record_restarted
 from etcd_cluster.apply.scripts import etcdctl_seconds
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.wait import wait_for_reachable, wait_healthy, wait_until
@@ -43,7 +44,8 @@ async def apply_maintenance_step(
         case Reboot():
             await _wait_for_backups(name, observation, desired, hosts)
             await _reboot(name, observation, desired, hosts)
-            return await wait_healthy(desired, hosts, "step")
+            healthy = await wait_healthy(desired, hosts, "step")
+            return await record_restarted(name, healthy, desired, hosts)
     return None
 
 

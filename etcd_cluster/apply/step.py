@@ -18,6 +18,7 @@ from etcd_cluster.apply.members.identity import record_members
 from etcd_cluster.apply.members.membership import apply_membership_step
 from etcd_cluster.apply.restore import RestoreStep, apply_restore_step
 from etcd_cluster.apply.rollout.downgrade import apply_downgrade_step
+from etcd_cluster.apply.rollout.restart import record_restarts, restart_member
 from etcd_cluster.apply.rollout.roll import roll_member
 from etcd_cluster.apply.scripts import firewall_variables, start_and_wait_script, switch_script
 from etcd_cluster.common.text_layout import with_period
@@ -40,9 +41,11 @@ from etcd_cluster.plan.steps import (
     MoveLeader,
     PromoteLearner,
     RecordMembers,
+    RecordRestarts,
     RegainQuorum,
     RenewCertificates,
     RepairOwner,
+    Restart,
     Roll,
     Start,
     StartLearner,
@@ -119,7 +122,9 @@ def starts_etcd(step: Step) -> bool:
     """Return whether the step starts or restarts etcd.service on its members."""
     if isinstance(step, Roll | RenewCertificates):
         return step.restarted
-    return isinstance(step, Start | StartLearner | SwitchFileSet | StartRestored | FinishAbort)
+    return isinstance(
+        step, Restart | Start | StartLearner | SwitchFileSet | StartRestored | FinishAbort
+    )
 
 
 async def _raise_if_packets_are_lost(
@@ -164,6 +169,10 @@ async def _apply_converge_step(  # noqa: C901, PLR0912
             await move_leader(leader, successor, observation, desired, hosts)
         case Roll():
             return await roll_member(step, observation, desired, hosts)
+        case RecordRestarts():
+            return await record_restarts(step.members, observation, hosts)
+        case Restart():
+            return await restart_member(step.members[0], observation, desired, hosts)
         case DisarmAlarms():
             await disarm_alarms(observation, desired, hosts)
         case Downgrade() | CancelDowngrade() | FinishVersionChange():

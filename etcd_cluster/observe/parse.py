@@ -87,6 +87,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         data=bool(values["data"]),
         archives=tuple(values["archives"].splitlines()),
         rebuild=values["rebuild"],
+        restarts_due=tuple(values["restarts_due"].split()),
         unmounted=values["unmounted"],
         read_only=values["read_only"],
         noexec=values["noexec"],

@@ -17,6 +17,7 @@ from etcd_cluster.plan.steps import (
     Refusal,
     RemoveMember,
     RenewCertificates,
+    Restart,
     Roll,
     Start,
     Step,
@@ -64,7 +65,9 @@ def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Pla
             and unlinked_members(observation, name)
         ):
             return _refusal(CANNOT_JOIN.format(name), observation)
-        if _is_repair(step, observation):
+        # The restarts that follow a revocation must not delay it.
+        is_later = isinstance(step, Restart) and not isinstance(planned[0], MoveLeader | Restart)
+        if is_later or _is_repair(step, observation):
             break
         if isinstance(step, MoveLeader):
             leader = step.members[1]

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.accounts.order import with_account_steps
+from etcd_cluster.plan.accounts.watches import with_restarts
 from etcd_cluster.plan.adoption.refusals import (
     adoption_options,
     refuse_adopted_by_other,
@@ -74,6 +75,7 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
     planned = with_passwords_on_hosts(
         with_account_steps(planned, observation, desired), observation, desired
     )
+    planned = with_restarts(planned, observation, desired)
     if isinstance(planned, Refusal):
         fix = (*planned.fix, *options_for_failed_disks(observation, desired))
         planned = copy_with(planned, fix=tuple(dict.fromkeys(fix)))

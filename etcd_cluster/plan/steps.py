@@ -156,6 +156,27 @@ class Roll(Interruption):
         return f"restart {name}"
 
 
+class RecordRestarts(Step):
+    """Records on all reachable hosts that these members must restart."""
+
+    template = "record that {names} must restart"
+
+
+class Restart(Interruption):
+    """Restarts one member with the files that it has, and waits until the members are healthy."""
+
+    template = "restart {names}"
+
+
+class PostponeRestarts(Step):
+    """Announces that a run will be refused when only these restarts are left.
+
+    It is never the first step.
+    """
+
+    template = "fail, because {names} cannot restart while a host is unreachable"
+
+
 class DisarmAlarms(Step):
     """Disarms alarms whose causes are resolved."""
 

@@ -32,10 +32,6 @@ DENIALS = (
     "auth: user not found",
 )
 PAGE = manual_page("access")
-OPEN_WATCHES = (
-    "a watch that is open keeps receiving values, even after its client has lost permission to "
-    "read them. It ends when the client reconnects, or when the members restart"
-)
 DISABLE_AS_ROOT = fix_option(
     ByHand(
         task="disable_auth",
@@ -77,6 +73,11 @@ class Permission(Record):
     def for_prefix(cls, kind: int, prefix: str) -> "Permission":
         """Return the permission for all keys that begin with the prefix."""
         return cls(kind=kind, key=prefix, end=_prefix_end(prefix))
+
+    def is_below(self, prefix: str) -> bool:
+        """Return whether all keys of this permission begin with the prefix."""
+        ends_within = self.end in {"", _prefix_end(prefix)} or self.end.startswith(prefix)
+        return self.key.startswith(prefix) and ends_within
 
     @property
     def keys(self) -> str:

@@ -15,6 +15,7 @@ Trouble = Literal[
     "changed_files",
     "denied",
     "open_gateway",
+    "open_watches",
     "client_host",
     "not_checked",
     "disabled",

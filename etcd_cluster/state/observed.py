@@ -176,6 +176,8 @@ class ObservedHost(Record):
     data: bool  # the host has a write-ahead log
     archives: tuple[str, ...] = Field(default=(), exclude=True)  # data from before it last left
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
+    # The members that must restart, because they may serve a watch of a client that lost access.
+    restarts_due: tuple[str, ...] = Field(default=(), exclude_if=not_)
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.
     read_only: str = Field(default="", exclude=True)

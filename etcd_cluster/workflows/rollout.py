@@ -34,15 +34,7 @@ async def roll_out(desired: Desired, hosts: Hosts, typed_stack: str) -> RolloutO
     await warn_of_rejections(desired, hosts)
     # When run by hand or by a script, `converge` reports an unreachable host in its exit code.
     planner = plan if typed_stack and not desired.may_interrupt else plan_reachable
-    is_new = not (typed_stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id)
-    result = await converge(
-        desired,
-        hosts,
-        warn,
-        planner,
-        is_new=is_new,
-        is_edited=not typed_stack,
-    )
+    result = await converge(desired, hosts, warn, planner, is_edited=not typed_stack)
     # Only `pulumi up` can advance a CA rotation to its next phase.
     return result if typed_stack else await with_previous_clients(result, desired, hosts)
 

@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 from pydantic import SecretStr
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.plan.steps import Plan, RecordRestarts, Restart
 from etcd_cluster.state.accounts import READ_AND_WRITE, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.desired import Desired, DesiredUser
 from etcd_cluster.state.observed import Observation
@@ -20,6 +21,17 @@ ROLES = {
     "etcd-cluster:calico": (Permission(kind=READ_AND_WRITE, key="/calico/", end="/calico0"),),
 }
 MATCHING = Accounts(users=USERS, roles=ROLES)
+
+
+def with_keys(seen: Observation) -> Observation:
+    """The cluster after clients have written to it."""
+    return seen.with_hosts(*(copy_with(host, status=copy_with(host.status, revision=9)) for host in seen.hosts))
+
+
+def without_restarts(steps: Plan) -> Plan:
+    """The plan without the steps that close watches."""
+    first = next((place for place, step in enumerate(steps) if isinstance(step, Restart)), len(steps))
+    return tuple(step for step in steps[:first] if not isinstance(step, RecordRestarts))
 
 
 def situation(

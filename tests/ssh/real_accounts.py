@@ -25,6 +25,7 @@ from tests.etcd import gateway
 from tests.etcd.tls_member import Running, running
 from tests.helpers.directory import Place
 from tests.helpers.generated_observations import confirmed
+from tests.helpers.users import without_restarts
 from tests.helpers.world import KilledError
 
 
@@ -76,7 +77,7 @@ class RealCluster:
         return asyncio.run(with_accounts(self.seen, desired, self)), desired
 
     def up(self, *users: DesiredUser) -> list[str]:
-        """The steps that were done."""
+        """The steps that were done. The observation never shows a restart as due."""
         done: list[Step] = []
         desired = self.desired(*users)
         with (
@@ -85,7 +86,7 @@ class RealCluster:
         ):
             seen = asyncio.run(reconcile.follow_plan(plan, desired, self, done, reads_accounts=True))
         self.keys["delivered"] = client_hosts.delivered_hosts(seen.known_client_hosts, desired)
-        return [step.action for step in done]
+        return [step.action for step in without_restarts(tuple(done))]
 
     def as_root(self, *lines: str) -> None:
         ssl = self.member.home / "ssl"

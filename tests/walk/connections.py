@@ -8,7 +8,9 @@ import re
 from ipaddress import ip_address, ip_network
 
 from tests.walk.stack import DB_PREFIX, client_address, pem_names, served_names
-from tests.walk.world import Connection, Node, World
+from tests.walk.world import Connection, Node, Watch, World
+
+WATCHES = (Watch("other", "/other/"), Watch("other", "/app/"), Watch("stranger", "/app/"))
 
 
 def user_of(node: Node) -> str:
@@ -65,6 +67,15 @@ def reconnect(world: World) -> None:
         if node.loaded and len(node.connections) < len(node.loaded[1]):
             for member in reachable_anew(world, host):
                 node.connections.setdefault(member, Connection(user_of(node), world.machines[member].stops))
+
+
+def open_watches(world: World) -> None:
+    """Let clients open every watch that a member permits, as soon as the stack has handed out client files."""
+    if not (world.stack.client_files or world.configuration.adopt):
+        return
+    for machine in world.machines.values():
+        if machine.opened and not machine.closed:
+            machine.watches |= {watch for watch in WATCHES if machine.data.users.can_read(*watch)}
 
 
 def works(world: World, host: str) -> bool:

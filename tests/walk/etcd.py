@@ -8,7 +8,7 @@ import yaml
 
 from etcd_cluster.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.state.desired import FileSet
-from tests.walk.connections import reconnect
+from tests.walk.connections import open_watches, reconnect
 from tests.walk.stack import GIB, address
 from tests.walk.world import FRAGILE_RELEASES, READ_ONLY, Cluster, Data, Entry, Machine, World
 
@@ -66,6 +66,7 @@ def settle(world: World) -> None:
         _elect(world, cluster)
     world.most_quorums = max(world.most_quorums, world.quorums)
     reconnect(world)
+    open_watches(world)
 
 
 def write(world: World) -> None:

@@ -441,6 +441,13 @@ def enable_by_hand(world: World, name: str) -> None:
             change_users(world, name, f"user add --interactive=false {user}", password="theirs")
         change_users(world, name, f"user grant-role {user} root")
     change_users(world, name, "auth enable")
+    close_watches(world)
+
+
+def close_watches(world: World) -> None:
+    """The product cannot know of a revocation by hand, so the watches that it leaves do not count."""
+    for machine in world.machines.values():
+        machine.watches = frozenset()
 
 
 def a_user_is_replaced_by_hand(world: World, random: Random) -> str | None:

@@ -13,7 +13,6 @@ from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.plan.steps import WaitHealthy
 from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired
-from etcd_cluster.state.accounts import OPEN_WATCHES
 from etcd_cluster.state.recorded import exported_resources
 from tests.walk.client_hosts import working
 from tests.walk.connections import reachable_anew
@@ -227,7 +226,7 @@ def _accepting(world: World) -> list[str]:
 
 
 def _has_warning(outcome: "Outcome") -> bool:
-    return "warning: " in outcome.progress.replace(f"warning: {OPEN_WATCHES}", "")
+    return "warning: " in outcome.progress
 
 
 def success_means_the_configured_rights(before: World, after: World, outcome: "Outcome") -> Iterator[str]:

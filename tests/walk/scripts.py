@@ -253,6 +253,14 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if self["RESTARTED"] == "yes":
             self.machine.start()
 
+    def _restart(self) -> None:
+        machine = self.machine
+        machine.current = next(one for one in (machine.current, machine.last_good) if one.id == self["REVISION"])
+        machine.start()
+
+    def _record_restarts(self) -> None:
+        self.machine.restarts_due = self["MEMBERS"]
+
     def _mark_last_good(self) -> None:
         self.machine.last_good = self.machine.current
 
@@ -417,7 +425,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         restore.undo = restore.undo and "impossible"
 
     def _finish_restore(self) -> None:
-        self.machine.rebuild = self["REBUILD"]
+        self.machine.rebuild, self.machine.restarts_due = self["REBUILD"], ""
         self.write_firewall()
         self.machine.archived += (self.machine.restore.previous,) if self.machine.restore.previous else ()
         self.machine.restore = Restore()

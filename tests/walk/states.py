@@ -27,7 +27,7 @@ def state_of(world: World) -> int:
                 machine.power,
                 (machine.login, machine.read_only, machine.is_beyond_repair, name in world.successors),
                 machine.disk,
-                machine.rebuild,
+                (machine.rebuild, machine.restarts_due),
                 machine.full,
                 (machine.breaks_fragile, machine.setup),
                 machine.has_user,

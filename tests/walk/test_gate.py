@@ -24,7 +24,7 @@ DECLARED = {
     Scope.BACKUPS: "backup drill last-backup",
     Scope.UNUSED_RESOURCES: "relay vm-address",
     Scope.AS_ETCDCTL: "etcdctl run-etcdctl",
-    Scope.CLUSTER: "converge defrag free-space reboot restore restore-keys join leave",
+    Scope.CLUSTER: "converge defrag free-space restart reboot restore restore-keys join leave",
     Scope.SERVICE: "shutdown",
     Scope.INSTALLATION: "vacate",
 }
@@ -32,6 +32,7 @@ GATED = {  # their arguments, and the unfinished work that stops them
     "converge": ((), RESTORE),
     "defrag": ((), RESTORE | ADOPTION),
     "free-space": ((), RESTORE | ADOPTION),
+    "restart": ((), RESTORE | ADOPTION | DESTROY),
     "reboot": ((), RESTORE | ADOPTION | DESTROY),
     "restore": (("--from", "m1", "--yes"), Unfinished.NONE),
     "restore-keys": (("/a", "--yes"), RESTORE | ADOPTION | DESTROY),
@@ -120,7 +121,7 @@ def test_a_question_that_nobody_can_answer_is_refused(line: tuple[str, ...], mon
 
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_reboot_that_loses_the_quorum_needs_consent(size: int) -> None:
-    assert re.search(r"no quorum while a host reboots\.\n.*--yes", refusal(cluster(size), "reboot"))
+    assert re.search(r"no quorum while a member restarts\.\n.*--yes", refusal(cluster(size), "reboot"))
 
 
 def test_a_member_is_uninstalled_by_hand_only_after_it_has_left() -> None:

@@ -91,6 +91,11 @@ CASES: dict[str, tuple[dict, History | None, History]] = {
     "joining_with_another_minor": (VMS, histories.add_m4, edit(version="3.7.3")),
     "refuse_joins_in_pause": ({}, pause_a_change, histories.add_m4),
     "refuse_machines_in_pause": (VMS, edit(pause_after=1), resize),
+    "_refuse_enabling_in_pause": (
+        {"authentication": False},
+        None,
+        edit(authentication=True, settings="faster", pause_after=1, renewals=1),
+    ),
     "_refuse_loss": ({}, None, edit(members=(Declared("m4"),))),
     "stopping_needed_member": (VMS, stop("m3"), resize),
     "leaving_a_weak_cluster": (VMS, histories.damage_data, histories.rebuild_m1),

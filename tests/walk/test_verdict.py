@@ -21,6 +21,7 @@ CHANGING = {  # with their arguments
     "converge": (),
     "defrag": (),
     "free-space": (),
+    "restart": (),
     "reboot": (),
     "restore": ("--from", "m1", "--yes"),
     "restore-keys": ("/a", "--from", "latest", "--yes"),
@@ -29,7 +30,7 @@ CHANGING = {  # with their arguments
     "shutdown": ("m2",),
     "vacate": ("m2",),
 }
-WITHOUT_MODEL = {"reboot", "restore-keys"}  # their work is left out. The engine tests have it
+WITHOUT_MODEL = {"restart", "reboot", "restore-keys"}  # their work is left out. The engine tests have it
 OTHERS = {
     "they only read": "status preview plan logs preflight observe report backups keys compare help",
     "they only read or wait, for Pulumi": "guard relay vm-address check-logins pre-destroy",

@@ -64,6 +64,7 @@ def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> Non
         "update apiserver-b on cp1 with a restart (client.crt)",
         "update apiserver-b on cp2 with a restart (client.crt)",
         "update db-b on db1 with a reload (client.crt)",
+        *(f"restart {name} (to close open watches)" for name in ("m2", "m3", "m1")),
     ]
     assert (working(world), users(world)) == (ALL, {"apiserver-b", "db-b"})
 
@@ -369,14 +370,14 @@ def test_authentication_is_enabled_once_while_a_host_is_down(scripts: list) -> N
     world = cluster()
     lose_host(world, "m1")
     configure(world, authentication=True)
-    up(world)
+    assert "until these members have restarted" in command(world, *UP).message
     assert [script for _, script in scripts if script.startswith("auth ")] == ["auth enable"]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "kill_points"),
-    [({"suffix": "-b"}, 22), ({"networks": WRONG_NETWORKS}, 6), ({"generation": 2, "revoke": True}, 28)],
+    [({"suffix": "-b"}, 38), ({"networks": WRONG_NETWORKS}, 6), ({"generation": 2, "revoke": True}, 28)],
 )
 def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict, kill_points: int) -> None:
     first = with_users()

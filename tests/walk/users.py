@@ -28,6 +28,9 @@ class Users:
     def allows(self, user: str, right: str = "root") -> bool:
         return not self.is_enabled or bool({"root", right} & self.rights(user))
 
+    def can_read(self, user: str, prefix: str) -> bool:
+        return self.allows(user, f"read {prefix}") or self.allows(user, f"readwrite {prefix}")
+
     def after(self, request: str, password: str = "") -> "Users":  # noqa: C901  a case for each request
         """The users after this command of etcdctl; KeyError if etcd refuses it."""
         roles_of, passwords, is_enabled = dict(self.roles_of), dict(self.passwords), self.is_enabled

@@ -59,6 +59,13 @@ class Kept:
     file_set: FileSet
 
 
+class Watch(NamedTuple):
+    """An open watch. etcd has checked the permission only when it was created."""
+
+    user: str
+    prefix: str
+
+
 @dataclass
 class Machine:
     """One host. A new one is what a reinstallation leaves."""
@@ -83,6 +90,8 @@ class Machine:
     identity: str = ""
     initial: str = ""
     rebuild: str = ""
+    restarts_due: str = ""
+    watches: frozenset[Watch] = field(default=frozenset(), compare=False)  # they end only with the process
     files: str = ""  # the texts of the firewall
     closed: bool = False  # the firewall keeps clients out
     current: FileSet | None = None
@@ -142,7 +151,7 @@ class Machine:
 
     def stop(self) -> None:
         self.started, self.running, self.opened, self.error = False, None, False, ""
-        self.frozen, self.stops = False, self.stops + 1
+        self.frozen, self.stops, self.watches = False, self.stops + 1, frozenset()
         if self.is_unlinked:
             self.data, self.is_unlinked = None, False
 

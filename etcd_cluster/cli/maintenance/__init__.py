@@ -1,1 +1,1 @@
-"""The commands that defragment members, free space and reboot hosts."""
+"""The commands that defragment members, free space, restart members and reboot hosts."""

@@ -37,3 +37,15 @@ class ChosenMembersOptions(MaintenanceOptions):
         for argument in self.members:
             names.update(map(spelling, argument.strip(",").split(",")))
         return replace(self, members=tuple(sorted(names)))
+
+
+@dataclass(frozen=True, kw_only=True)
+class RestartOptions(ChosenMembersOptions):
+    """The options of `restart` and `reboot`."""
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Add the member arguments, --dry-run and --yes."""
+        super().add_arguments(parser)
+        text = "accept that a cluster of one or two members has no quorum while one restarts"
+        parser.add_argument("--yes", action="store_true", help=text)

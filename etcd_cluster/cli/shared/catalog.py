@@ -21,6 +21,7 @@ MODULES = {  # in the order of --help
     "etcdctl": "etcdctl.command",
     "defrag": "maintenance.defrag",
     "free-space": "maintenance.free_space",
+    "restart": "maintenance.restart",
     "reboot": "maintenance.reboot",
     "backups": "backups.listing",
     "backup": "backups.backup",

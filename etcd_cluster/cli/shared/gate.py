@@ -133,7 +133,7 @@ class Gate:
             case Consent.IF_QUORUM_IS_LOST if len(desired.members) <= SMALL_CLUSTER:
                 return RefusalError(
                     f"{desired.cluster} has fewer than three members, "
-                    "so it has no quorum while a host reboots",
+                    "so it has no quorum while a member restarts",
                     fix_option(Again(add=("--yes",)), when="you accept this"),
                 )
             case Consent.FROM_PULUMI if self._is_typed and self._command.changes is Scope.SERVICE:

@@ -1,4 +1,4 @@
-"""The option that allows interrupting clients in order to repair a full database."""
+"""The option that allows interrupting clients while a host is unreachable."""
 
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from etcd_cluster.state.desired import Desired
 
 @dataclass(frozen=True, kw_only=True)
 class InterruptionOptions(CommandOptions):
-    """The options of a command that can repair a full database."""
+    """The options of a command whose work can be too urgent to wait for a host."""
 
     allow_interruption: bool = False
 
@@ -19,7 +19,7 @@ class InterruptionOptions(CommandOptions):
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the --allow-interruption option."""
         super().add_arguments(parser)
-        text = "repair a full database while a host is unreachable, although all clients may wait"
+        text = "do urgent work while a host is unreachable, although all clients may have to wait"
         parser.add_argument(ALLOW_INTERRUPTION, action="store_true", help=text)
 
     def with_consent(self, desired: Desired) -> Desired:

@@ -3,7 +3,13 @@
 from collections.abc import Iterable
 
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.plan.accounts.steps import ChangePassword, DropPassword, GiveRights, TakeRights
+from etcd_cluster.plan.accounts.steps import (
+    ChangePassword,
+    DropPassword,
+    GiveRights,
+    RecreateUser,
+    TakeRights,
+)
 from etcd_cluster.state.accounts import (
     NO_END,
     READ,
@@ -32,12 +38,12 @@ def plan_grants(
     return [*filter(None, grants), *renewals]
 
 
-def plan_renewal(user: DesiredUser) -> GiveRights:
+def plan_renewal(user: DesiredUser) -> RecreateUser:
     """Plan to delete and recreate a user, because etcd cannot add or remove a user's password."""
     requests = [f"user delete -- {user.name}", _add_user(user)]
     requests += [f"user grant-role -- {user.name} {role}" for role in _desired_roles(user)]
     text = f"set the password of {user.name}"
-    return GiveRights(user=user.name, text=text, requests=tuple(requests))
+    return RecreateUser(user=user.name, text=text, requests=tuple(requests))
 
 
 def plan_passwords(
@@ -129,14 +135,24 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
             requests.append(_grant_permission(role, kept))  # it replaces the previous permission
             lost.append(copy_with(permission, kind=WRITE))
     texts = [_rights_text(lost)] if lost else []
+    ends_reading = not all(_stays_readable(permission, user) for permission in lost)
     for other in accounts.users.get(user.name, ()):
         if other not in _desired_roles(user):
             requests.append(f"user revoke-role -- {user.name} {other}")
             texts.append(_role_text(accounts, other))
+            granted = accounts.roles.get(other, ())
+            ends_reading |= other == ROOT or not all(_stays_readable(one, user) for one in granted)
     if not requests:
         return None
     text = f"revoke from {user.name} {', and '.join(texts)}"
-    return TakeRights(user=user.name, text=text, requests=tuple(requests))
+    return TakeRights(
+        user=user.name, text=text, requests=tuple(requests), ends_reading=ends_reading
+    )
+
+
+def _stays_readable(permission: Permission, user: DesiredUser) -> bool:
+    """Return whether the configuration lets the user read all keys of this permission."""
+    return user.has_all or any(map(permission.is_below, (*user.read, *user.write)))
 
 
 def plan_deletion(accounts: Accounts, name: str) -> TakeRights:

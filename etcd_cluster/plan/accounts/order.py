@@ -2,30 +2,29 @@
 
 Permissions are granted before other steps can deliver files to a client. They are revoked, and
 authentication is enabled, after all other steps: until then, clients and tools may still use their
-previous files.
+previous files. They do not wait for a pause. In a new cluster, they come before the first client
+gets its files, so that no watch has to be closed.
 """
 
-from collections.abc import Iterable, Iterator
-from itertools import takewhile
-
-from etcd_cluster.advice.actions import AGAIN, Wait
+from etcd_cluster.advice.actions import AGAIN, UP, RevertKeys, Wait
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.accounts import changes as account_changes
 from etcd_cluster.plan.accounts.gateway import plan_served_deletions, refuse_gateway
 from etcd_cluster.plan.accounts.steps import (
     CompareAccounts,
     DisableAuthentication,
-    DropPassword,
     EnableAuthentication,
-    TakeRights,
 )
+from etcd_cluster.plan.accounts.watches import is_unused
 from etcd_cluster.plan.adoption.accounts import refuse_enabling
+from etcd_cluster.plan.client_hosts.order import first_place
 from etcd_cluster.plan.client_hosts.steps import UpdateClient
-from etcd_cluster.plan.refusals import refusal
-from etcd_cluster.plan.steps import Bootstrap, Plan, Refusal, Step
+from etcd_cluster.plan.questions import outdated_members
+from etcd_cluster.plan.refusals import comma_list, refusal
+from etcd_cluster.plan.rollout.pausing import WITHOUT_PAUSE
+from etcd_cluster.plan.steps import Bootstrap, Pause, Plan, Refusal
 from etcd_cluster.state.accounts import (
     DISABLE_AS_ROOT,
-    OPEN_WATCHES,
     ROOT,
     Accounts,
     ObservedAccounts,
@@ -47,7 +46,7 @@ def with_account_steps(
     observed = observation.authentication
     if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
         return plan
-    if any(isinstance(step, Bootstrap) for step in plan):
+    if _has_bootstrap(plan):
         observed = ObservedAccounts(accounts=Accounts())
     if observed.accounts is None:
         return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
@@ -60,10 +59,43 @@ def with_account_steps(
     if is_settled and refused:
         return refused
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
-    if is_settled and len(observation.identities) == len(reachable.members):
-        return (*opening, *plan, *closing)
-    repair = tuple(takewhile(lambda step: not isinstance(step, UpdateClient), plan))
-    return (*repair, *opening, *plan[len(repair) :], *closing)
+    if refused := _refuse_enabling_in_pause((*plan, *closing), observation, desired):
+        return refused
+    pause = first_place(plan, lambda step: isinstance(step, Pause))
+    delivery = first_place(plan[:pause], lambda step: isinstance(step, UpdateClient))
+    is_complete = is_settled and len(observation.identities) == len(reachable.members)
+    start = 0 if is_complete else delivery
+    is_new = is_unused(observation, desired) and not outdated_members(observation, desired)
+    end = delivery if is_new or _has_bootstrap(plan) else pause
+    return (*plan[:start], *opening, *plan[start:end], *closing, *plan[end:])
+
+
+def _has_bootstrap(plan: Plan) -> bool:
+    return any(isinstance(step, Bootstrap) for step in plan)
+
+
+def _refuse_enabling_in_pause(
+    plan: Plan, observation: Observation, desired: Desired
+) -> Refusal | None:
+    """Return a refusal if authentication would be turned on while hosts wait for certificates.
+
+    The tools on these hosts may not be root yet.
+    """
+    waiting = [
+        name
+        for step in plan
+        if isinstance(step, Pause)
+        for name in step.members
+        if observation[name].credentials != desired.target(name).file_set.credentials
+    ]
+    if not waiting or not any(isinstance(step, EnableAuthentication) for step in plan):
+        return None
+    return refusal(
+        f"authentication cannot be turned on, because {comma_list(waiting)} must get new "
+        f"certificates first, and pause_after is {desired.pause_after}.",
+        WITHOUT_PAUSE,
+        fix_option(RevertKeys(), UP, when="you want to undo the change"),
+    )
 
 
 def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:
@@ -108,10 +140,3 @@ def refuse_unread(observed: ObservedAccounts) -> Refusal:
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
     return refusal(problem, fix_option(Wait(until="etcd answers again"), AGAIN))
-
-
-def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
-    """Yield a warning about clients' open watches if these steps revoke access to etcd."""
-    kinds = set(map(type, steps))
-    if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
-        yield OPEN_WATCHES

@@ -8,10 +8,18 @@ from itertools import takewhile
 
 from etcd_cluster.plan.accounts.steps import ChangeUser
 from etcd_cluster.plan.client_hosts.steps import ClientStep
-from etcd_cluster.plan.steps import MoveLeader, Plan, RecordMembers, Refusal, Roll, UpdateFirewall
+from etcd_cluster.plan.steps import (
+    MoveLeader,
+    Plan,
+    RecordMembers,
+    Refusal,
+    Restart,
+    Roll,
+    UpdateFirewall,
+)
 
 # These steps change no user, and remain correct if a user has changed since the last read.
-Unrelated = ClientStep | MoveLeader | RecordMembers | Roll | UpdateFirewall
+Unrelated = ClientStep | MoveLeader | RecordMembers | Restart | Roll | UpdateFirewall
 
 
 def begins_unrelated(planned: Plan | Refusal) -> bool:

@@ -23,8 +23,14 @@ class GiveRights(ChangeUser):
     """Adds a user or grants permissions."""
 
 
+class RecreateUser(GiveRights):
+    """Deletes a user, and adds it again with only its configured roles."""
+
+
 class TakeRights(ChangeUser):
     """Revokes permissions or deletes a user."""
+
+    ends_reading: bool = True  # False: the user can still read all keys that it could before
 
 
 class DropPassword(TakeRights):

@@ -9,6 +9,7 @@ from typing import get_args
 
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.plan.accounts.gateway import gateway_findings
+from etcd_cluster.plan.accounts.watches import watch_findings
 from etcd_cluster.plan.adoption.accounts import password_warnings
 from etcd_cluster.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.plan.client_hosts.warnings import client_warnings, switch_reminders
@@ -45,6 +46,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *past_findings(own),
         *lost_packet_findings(own, desired),
         *access_findings(own, desired),
+        *watch_findings(observation, desired),
         *gateway_findings(observation.authentication, desired),
         *_notices("authentication", password_warnings(observation.authentication, desired)),
         *_notices("kubeadm_reset", reset_warnings(observation)),

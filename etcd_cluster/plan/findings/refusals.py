@@ -45,13 +45,28 @@ def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal 
     installed files were changed or not checked. Drop-ins are allowed: no setting replaces them.
     """
     found = [one for one in boot_findings(observation) if one.members[0] in names]
-    found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
+    return _refuse_stops("a reboot", found, observation, names)
+
+
+def refuse_restarts(observation: Observation, names: Collection[str]) -> Refusal | None:
+    """Return a refusal as `refuse_reboots` does, but ignore what only a boot would break."""
+    found = [one for one in boot_findings(observation) if one.members[0] in names]
+    found = [one for one in found if one.kind == "unreadable_files"]
+    return _refuse_stops("a restart", found, observation, names)
+
+
+def _refuse_stops(
+    event: str, found: Iterable[ClusterFinding], observation: Observation, names: Collection[str]
+) -> Refusal | None:
+    closed = [one for one in client_port_findings(observation) if set(one.members) != set(names)]
     return refuse_findings(
-        "a reboot would make a member unavailable to its clients.", found
-    ) or _refuse_unchecked_files(observation, names)
+        f"{event} would make a member unavailable to its clients.", [*found, *closed]
+    ) or _refuse_unchecked_files(event, observation, names)
 
 
-def _refuse_unchecked_files(observation: Observation, names: Collection[str]) -> Refusal | None:
+def _refuse_unchecked_files(
+    event: str, observation: Observation, names: Collection[str]
+) -> Refusal | None:
     inspections = {}
     for name, inspection in observation.inspections.items():
         if name in names:
@@ -59,6 +74,6 @@ def _refuse_unchecked_files(observation: Observation, names: Collection[str]) ->
             inspections[name] = Inspection(changed=tuple(changed), problem=inspection.problem)
     files = Observation(hosts=observation.hosts, inspections=inspections)
     return refuse_findings(
-        "after a reboot, etcd would start with files that have passed no health check.",
+        f"after {event}, etcd would start with files that have passed no health check.",
         [*changed_files(files), *unchecked_findings(files)],
     )

@@ -36,6 +36,7 @@ TROUBLES = {
     "changed_files": "files were changed on a host",
     "denied": "etcd denies a certificate",
     "open_gateway": "the gateway needs no password",
+    "open_watches": "a client that lost access may have an open watch",
     "client_host": "the host of a client has a problem",
     "not_checked": "a check could not run",
     "disabled": AFTER_BOOT,

@@ -1,4 +1,4 @@
-"""Plans `defrag`, `free-space` and `reboot`. Pure.
+"""Plans `defrag`, `free-space`, `reboot` and `restart`. Pure.
 
 An observation does not show whether these steps are done, so each planner also receives the steps
 that this run has completed. A second run repeats them, which is harmless. Their scripts are sent
@@ -20,9 +20,9 @@ from etcd_cluster.plan.maintenance.steps import Compact, Defragment, Reboot, Sav
 from etcd_cluster.plan.planner import refuse_any_change, refuse_foreign
 from etcd_cluster.plan.questions import unhealthy_members
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
-from etcd_cluster.plan.rollout.rollout import plan_leader_move, restart_order
-from etcd_cluster.plan.steps import DisarmAlarms, Plan, Refusal, Step
-from etcd_cluster.plan.unreachable import can_skip_unreachable, has_spare_member, refuse_unreachable
+from etcd_cluster.plan.rollout.restarts import may_interrupt_one, one_at_a_time
+from etcd_cluster.plan.steps import DisarmAlarms, Interruption, Plan, Refusal, Restart, Step
+from etcd_cluster.plan.unreachable import can_skip_unreachable, refuse_unreachable
 from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues, repair_action
@@ -38,7 +38,7 @@ def plan_defrag(
     Refuse if the cluster is unhealthy. A full database alone does not count as unhealthy.
     """
     if unreachable := refuse_unreachable(observation, desired):
-        may_pause = desired.may_interrupt or has_spare_member(observation, desired)
+        may_pause = may_interrupt_one(observation, desired)
         names = observation.reached.keys() & names
         if not (names and may_pause and can_skip_unreachable(observation, without_quota(desired))):
             return refuse_any_change(observation, desired) or unreachable
@@ -46,7 +46,8 @@ def plan_defrag(
         observation = copy_with(observation, unreachable=())
     if refusal := _refuse_unhealthy(observation, without_quota(desired)):
         return refusal
-    return _one_at_a_time(Defragment, remaining_members(Defragment, names, done), observation)
+    steps = one_at_a_time(Defragment, remaining_members(Defragment, names, done), observation)
+    return unless_links_block(steps, observation)
 
 
 def plan_free_space(
@@ -88,11 +89,47 @@ def plan_reboot(
 ) -> Plan | Refusal:
     """Plan to reboot the hosts of `names` one at a time, skipping those in `done`, or refuse.
 
-    The cluster must be healthy, except for at most one of the members to reboot, which then goes
-    first. `danger` is a refusal from an earlier inspection of the hosts. If given, it is returned
-    instead of the plan.
+    `danger` is a refusal from an earlier inspection of the hosts, and replaces the plan.
     """
-    remaining = remaining_members(Reboot, names, done)
+    return _plan_stops(Reboot, remaining_members(Reboot, names, done), observation, desired, danger)
+
+
+def plan_restart(
+    observation: Observation,
+    desired: Desired,
+    names: Collection[str],
+    done: Sequence[Step],
+    danger: Refusal | None = None,
+) -> Plan | Refusal:
+    """Plan to restart the members in `names`, as `plan_reboot` does for their hosts.
+
+    The hosts of other members may be unreachable, if the rest keeps quorum during each restart.
+    """
+    remaining = remaining_members(Restart, names, done)
+    if unreachable := refuse_unreachable(observation, desired):
+        if observation.why_unreachable.keys() & remaining:
+            return unreachable
+        if not can_skip_unreachable(observation, desired):
+            return refuse_any_change(observation, desired) or unreachable
+        if remaining and not may_interrupt_one(observation, desired):
+            problem = f"the cluster would lose quorum in a restart, because {unreachable.problem}"
+            return copy_with(unreachable, problem=problem)
+        desired = without_unreachable(observation, desired)
+        observation = copy_with(observation, unreachable=())
+    return _plan_stops(Restart, remaining, observation, desired, danger)
+
+
+def _plan_stops(
+    kind: type[Interruption],
+    remaining: Collection[str],
+    observation: Observation,
+    desired: Desired,
+    danger: Refusal | None,
+) -> Plan | Refusal:
+    """Plan one step of this kind for each of the `remaining` members, or refuse.
+
+    The cluster must be healthy, except for at most one of these members, which then goes first.
+    """
     unhealthy = unhealthy_members(observation, desired)
     tolerated: set[str] = set()
     if len(unhealthy) == 1:
@@ -105,30 +142,17 @@ def plan_reboot(
     ]:
         return refusals.refusal(
             f"the last change of {refusals.comma_list(untested)} is not finished. "
-            "After a reboot, etcd would start with a file set that has passed no health check.",
+            "etcd would start again with a file set that has passed no health check.",
             fix_option(UP, AGAIN),
         )
-    return danger or _one_at_a_time(Reboot, remaining, observation, tolerated)
+    steps = one_at_a_time(kind, remaining, observation, tolerated)
+    return danger or unless_links_block(steps, observation)
 
 
 def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[Step]) -> list[str]:
     """Return the sorted `names` that have no step of type `kind` in `done`."""
     finished = {step.members[0] for step in done if isinstance(step, kind)}
     return sorted(set(names) - finished)
-
-
-def _one_at_a_time(
-    kind: type[Step],
-    names: Collection[str],
-    observation: Observation,
-    unhealthy: Collection[str] = (),
-) -> Plan | Refusal:
-    """Plan one step per member. The leader comes last, after leadership has moved."""
-    steps: list[Step] = []
-    for name in restart_order(observation, names, unhealthy):
-        steps += plan_leader_move(observation, name, unhealthy)
-        steps.append(kind(members=(name,), reason="unhealthy" if name in unhealthy else ""))
-    return unless_links_block(tuple(steps), observation)
 
 
 def _refuse_unhealthy(

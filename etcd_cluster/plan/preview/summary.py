@@ -12,7 +12,7 @@ from etcd_cluster.plan.adoption.steps import TakeOver
 from etcd_cluster.plan.preview.plan_text import PlanText
 from etcd_cluster.plan.questions import names_of, quorum_of, voting_entries
 from etcd_cluster.plan.refusals import comma_list
-from etcd_cluster.plan.steps import Roll, Step
+from etcd_cluster.plan.steps import Restart, Roll, Step
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.links import broken_pairs
@@ -138,7 +138,7 @@ def stops_service(steps: Sequence[Step], size: int) -> bool:
 
 
 def _is_restart(step: Step) -> bool:
-    return isinstance(step, TakeOver) or (isinstance(step, Roll) and step.restarted)
+    return isinstance(step, Restart | TakeOver) or (isinstance(step, Roll) and step.restarted)
 
 
 def _effect_of_restarts(size: int) -> str:

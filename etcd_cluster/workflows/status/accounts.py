@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from etcd_cluster.common.record import Record
 from etcd_cluster.plan.accounts.changes import plan_grants, plan_revocations
 from etcd_cluster.plan.accounts.gateway import open_users
-from etcd_cluster.state.accounts import OPEN_WATCHES
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.inventory import describe_missing
 from etcd_cluster.state.observed import Observation
@@ -61,8 +60,6 @@ def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
     if status.other_users:
         names = describe_missing(status.other_users)
         yield f"these etcd users were never in the configuration, and are kept: {names}"
-    if status.excessive or (status.configured and status.enabled is False):
-        yield OPEN_WATCHES
 
 
 def _state_text(status: AuthenticationStatus) -> str:

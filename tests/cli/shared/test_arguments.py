@@ -97,7 +97,7 @@ def test_every_command_takes_a_stack_and_can_print_json() -> None:
 
 def test_the_commands_that_do_steps_outlive_a_kill() -> None:
     detaching = [command for command in COMMANDS if command.detaches]
-    names = {"converge", "join", "leave", "shutdown", "restore", "defrag", "free-space", "reboot"}
+    names = {"converge", "join", "leave", "shutdown", "restore", "defrag", "free-space", "reboot", "restart"}
     assert {command.name for command in detaching} == names
     assert all(command.changes_cluster for command in detaching)
 

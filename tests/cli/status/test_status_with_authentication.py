@@ -54,12 +54,11 @@ def test_authentication_that_was_switched_by_hand_is_repaired_by_up(*, is_enable
     assert f"authentication is {message}" in wide_table(status)
 
 
-def test_rights_that_were_given_by_hand_are_named_with_what_an_open_watch_keeps() -> None:
+def test_rights_that_were_given_by_hand_are_named() -> None:
     users = USERS | {"calico": (*USERS["calico"], "root"), "alice": ("root",)}
     status = status_of(*situation(Accounts(users=users, roles=ROLES)))
     assert (status.authentication.differing, status.authentication.other_users) == (("calico",), ("alice",))
     assert not status.as_desired
-    assert "a watch that is open keeps receiving values" in wide_table(status)
     assert "plan: revoke from calico the role root" in wide_table(status)
 
 

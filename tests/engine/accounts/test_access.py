@@ -12,6 +12,7 @@ from tests.engine.helpers.members import voters
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.rights import assert_only_their_rights
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +40,7 @@ def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stac
     machines.run("m1", "etcdctl user grant-role calico root && etcdctl user add previous --no-password")
     began = machines.run("m1", "date +%s.%N").strip()[:-3]
     status = stack.attempt_operation("status")
-    assert (status.returncode, "plan: revoke from calico the role root" in status.stdout) == (4, True)
+    assert (status.returncode, "then revoke from calico the role root" in one_line(status.stdout)) == (4, True)
     assert "cannot find a user" not in machines.run("m1", f"journalctl -u etcd --since @{began}")
     stack.operation("backup")
 

@@ -132,8 +132,8 @@ def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_config
         machines.run("m1", "etcdctl auth disable")
         status = json.loads(stack.attempt_operation("status", "--json").stdout)["authentication"]
         assert (status["enabled"], status["other_users"]) == (False, ["stranger"])
-        running = processes(machines, *NAMES)
         stack.up()
+        running = processes(machines, *NAMES)
         stack.pulumi("config", "rm", "etcd-cluster:authentication")
         assert "so authentication stays on" in stack.up()
         assert (rights(stack, machines), processes(machines, *NAMES)) == (RIGHTS, running)

@@ -99,7 +99,7 @@ def test_a_typo_in_client_networks_is_named_by_the_preview_and_undone(stack: Sta
 def test_authentication_is_enabled_once_while_a_host_is_down(stack: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m1", "--set", machines.name)
     stack.configure({"authentication": True})
-    stack.up()
+    assert "until these members have restarted: m1, m2, m3" in one_line(stack.failed_up())
     journal = machines.run("m2", "journalctl -u etcd -o cat")
     assert (journal.count("enabled authentication"), journal.count("disabled authentication")) == (1, 0)
     lab("machines", "start", "m1", "--set", machines.name)

@@ -93,13 +93,16 @@ def writing_as_api_server(stack: Stack, machines: Machines) -> AbstractContextMa
 
 def turn_on_change_and_turn_off(stack: Stack, machines: Machines) -> None:
     """Begins and ends with CLIENTS and without authentication."""
-    running = processes(machines, *NAMES)
-    with writing_as_api_server(stack, machines) as writer:
-        stack.configure({"authentication": True})
-        assert "then give calico the permission to read and write /calico/" in stack.pulumi("preview")
+    stack.configure({"authentication": True})
+    preview = stack.pulumi("preview")
+    assert "then give calico the permission to read and write /calico/" in preview
+    assert "then restart m1 (to close open watches)" in preview
+    with writing_as_api_server(stack, machines):
         printed = stack.up()
-        assert rights(stack, machines) == RIGHTS
+    assert rights(stack, machines) == RIGHTS
 
+    running = processes(machines, *NAMES)  # no client loses a permission to read from here on
+    with writing_as_api_server(stack, machines) as writer:
         changed = {"calico": {"access": {"read": ["/calico/"], "write": ["/service/"]}}}
         stack.configure({"clients": CLIENTS | changed})
         printed += stack.up()

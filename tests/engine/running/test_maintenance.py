@@ -6,7 +6,7 @@ import re
 import pytest
 
 from tests.engine.helpers.maintenance import MIB, PUT, status
-from tests.engine.helpers.members import processes, voters
+from tests.engine.helpers.members import leader, processes, voters
 from tests.engine.helpers.writes import writing
 
 NAMES = ("m1", "m2", "m3")
@@ -35,6 +35,17 @@ def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(clu
     assert int(machines.run(host, f"stat -c %s {snapshot}")) > 20 * MIB
     assert all(status(machines, name)["dbSize"] < 6 * MIB for name in NAMES)
     assert processes(machines, *NAMES) == before
+
+
+def test_all_members_restart_with_the_leader_last_and_then_only_a_named_one(cluster, machines):
+    before, last = processes(machines, *NAMES), leader(machines)
+    with writing(cluster):
+        restarted = json.loads(cluster.operation("restart", "--json").stdout)["restarted"]
+    after = processes(machines, *NAMES)
+    assert (restarted[-1], after.items() & before.items()) == (last, set())
+
+    assert "The restart of m2 is done." in cluster.operation("restart", "m2").stdout
+    assert dict(processes(machines, *NAMES).items() - after.items()).keys() == {"m2"}
 
 
 def test_all_hosts_reboot_while_clients_write(cluster, machines):

@@ -8,7 +8,7 @@ from etcd_cluster.plan.planner import plan
 from etcd_cluster.state.accounts import Accounts
 from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import file_set
-from tests.helpers.users import ADMIN, CALICO, ROLES, USERS, situation
+from tests.helpers.users import ADMIN, CALICO, ROLES, USERS, situation, without_restarts
 
 OF_GATEWAY = copy_with(CALICO, gateway=True)
 SHARED = ("etcd",) * 3
@@ -22,7 +22,7 @@ def adopted(served: tuple[str, ...], *roles: str, client=OF_GATEWAY, **observed:
 
 
 def steps(seen, desired) -> list[str]:
-    return [step.action for step in plan(seen, desired)]
+    return [step.action for step in without_restarts(plan(seen, desired))]
 
 
 @pytest.mark.parametrize("served", [("m1", "m2", "m3"), ("node-1", "node-2", "node-3")])

@@ -19,7 +19,7 @@ from etcd_cluster.state.client_hosts.hosts import (
 )
 from etcd_cluster.state.desired import Delivered, DesiredClient
 from tests.helpers.desired_states import file_set
-from tests.helpers.users import ADMIN, CALICO, MATCHING, PATRONI, ROLES, USERS, situation
+from tests.helpers.users import ADMIN, CALICO, MATCHING, PATRONI, ROLES, USERS, situation, with_keys, without_restarts
 
 NAME = "patroni on db1"
 CLIENT = DesiredClient(
@@ -38,8 +38,14 @@ def with_client(accounts: Accounts, unreachable: str = ""):
     return copy_with(seen, client_hosts=hosts), copy_with(desired, declared=(CLIENT,))
 
 
+def test_in_a_new_cluster_authentication_is_on_before_a_host_gets_its_files() -> None:
+    *_, enabling, files = map(str, plan(*with_client(Accounts())))
+    assert (enabling, files.partition(" (")[0]) == ("turn authentication on", f"update {NAME}")
+
+
 def test_the_password_reaches_the_host_before_authentication_is_on() -> None:
-    *_, rights, files, last = map(str, plan(*with_client(Accounts())))
+    seen, desired = with_client(Accounts())
+    *_, rights, files, last = map(str, without_restarts(plan(with_keys(seen), desired)))
     assert rights.startswith("give ")
     assert files == f"update {NAME} (ca.crt, client.crt, client.key, password, endpoints)"
     assert last == "turn authentication on"
@@ -52,7 +58,9 @@ def test_authentication_stays_off_while_an_unreachable_host_lacks_these_files() 
     assert f"authentication is not turned on: {NAME} would be locked out" in refusal.message
     machine = client_targets(desired)[NAME].machine
     had_them = Delivered(machine=machine, endpoints=(), certificate=text_digest("client.crt"), expires=None)
-    assert [*map(str, plan(seen, copy_with(desired, delivered={NAME: had_them})))] == ["turn authentication on"]
+    assert [*map(str, without_restarts(plan(seen, copy_with(desired, delivered={NAME: had_them}))))] == [
+        "turn authentication on"
+    ]
     with_another = {NAME: copy_with(had_them, login="of another password")}
     assert plan(seen, copy_with(desired, delivered=with_another)) == refusal
 

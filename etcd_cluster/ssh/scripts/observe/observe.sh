@@ -281,6 +281,7 @@ from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"
 from_file certificate "$ROOT/current/ssl/server.crt"
 from_file rebuild "$ROOT/rebuild"
+from_file restarts_due "$ROOT/restarts-due"
 from_file boot /proc/sys/kernel/random/boot_id
 from_file defrag_problem "$ROOT/defrag/problem"
 from_file initial "$ROOT/initial.yml"

@@ -8,5 +8,6 @@ source "$LIBRARY/restores.sh"
 
 lock
 mark_rebuild
+rm -f "$ROOT/restarts-due" # the restore has restarted all members
 update_firewall
 delete_restore

@@ -1,0 +1,12 @@
+# shellcheck shell=bash
+# Records which MEMBERS must restart. If there are none, deletes the record.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+
+lock
+if [[ -n "$MEMBERS" ]]; then
+  put_file "$ROOT/restarts-due" <<<"$MEMBERS"
+  sync "$ROOT"
+else
+  rm -f "$ROOT/restarts-due"
+fi
