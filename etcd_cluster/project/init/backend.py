@@ -93,15 +93,17 @@ def log_out() -> None:
 def needs_passphrase(backend: str, provider: str | None = None) -> bool:
     """Return whether to prompt for a passphrase: the stack needs one, and none is set.
 
-    Raise RefusalError if a passphrase is needed, and there is no terminal. Warn if it is empty.
+    Raise RefusalError if a passphrase is needed, and it is empty or there is no terminal.
     """
     is_default = provider in (None, "default") and not backend.startswith(("https://", "http://"))
     if not (is_default or provider == "passphrase"):
         return False
     if variable := _variable_with_empty_passphrase():
-        tell(
-            f"warning: the passphrase in {variable} is empty, so anybody with the stack file or "
-            "the state can read your SSH key and all other secrets. Do not commit or share them."
+        raise RefusalError(
+            f"the passphrase in {variable} is empty, so anybody with the stack file or the state "
+            "could read the keys of the cluster. Nothing was written.\n"
+            "Set a passphrase there, then run the command again.\n"
+            f"Or, to be asked for one, first run:\n  unset {PASSPHRASE} {PASSPHRASE_FILE}"
         )
     if PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE):
         return False

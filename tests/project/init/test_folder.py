@@ -145,16 +145,16 @@ def test_the_secrets_provider_decides_whether_a_passphrase_is_needed(monkeypatch
 
 
 @pytest.mark.parametrize("variable", ["PULUMI_CONFIG_PASSPHRASE", "PULUMI_CONFIG_PASSPHRASE_FILE"])
-def test_an_empty_passphrase_gets_a_warning(monkeypatch: pytest.MonkeyPatch, capsys, variable: str) -> None:
+def test_an_empty_passphrase_is_refused(monkeypatch: pytest.MonkeyPatch, variable: str) -> None:
     Path("empty").write_text("\n")
     monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
     monkeypatch.setenv(variable, "empty" if variable.endswith("FILE") else "")
-    assert not backend.needs_passphrase("file://~")
-    assert f"the passphrase in {variable} is empty" in capsys.readouterr().err
+    for provider in (None, "passphrase"):
+        with pytest.raises(RefusalError, match=f"the passphrase in {variable} is empty"):
+            backend.needs_passphrase("file://~", provider)
     assert not backend.needs_passphrase("file://~", "hashivault://etcd")
     monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", "some words")  # Pulumi prefers it to the file
     assert not backend.needs_passphrase("file://~")
-    assert not capsys.readouterr().err
 
 
 def test_pulumi_gets_the_secrets_provider_with_the_case_of_its_key(calls: Path) -> None:
