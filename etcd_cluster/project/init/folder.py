@@ -15,7 +15,7 @@ from etcd_cluster.advice.errors import InvalidInputError, OperationError, Refusa
 from etcd_cluster.common.invocation import PROGRAM, quoted_pulumi
 from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.project import own_package
-from etcd_cluster.project.init import backend, installation
+from etcd_cluster.project.init import backend, gitignore, installation
 from etcd_cluster.project.init.backend import NewStack
 from etcd_cluster.project.links import ENVIRONMENT
 from etcd_cluster.stack import project
@@ -29,14 +29,6 @@ from etcd_cluster import EtcdCluster, exit_on_error
 with exit_on_error():
     EtcdCluster().export()
 '''
-GITIGNORE = """\
-# Certificates and keys of the cluster's clients
-.clients/
-# Releases of etcd and images, on their way to the hosts
-.cache/
-.venv/
-__pycache__/
-"""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -118,8 +110,8 @@ def _new_project(stack: str) -> ProjectFolder:
         Path("__main__.py"): MAIN,
         Path("requirements.txt"): own_package.requirements_text(),
     }
-    if not os.path.lexists(".gitignore"):
-        files[Path(".gitignore")] = GITIGNORE
+    if not os.path.lexists(gitignore.FILE):
+        files[gitignore.FILE] = gitignore.missing_lines("")
     files[Path("Pulumi.yaml")] = _project_text(stack)
     contents = {path: text.encode() for path, text in files.items()}
     if not os.path.lexists(own_package.WHEEL):
@@ -170,6 +162,7 @@ def write_folder(
         for key, value in secrets.items():
             stack.set_secret(key, value)
         undo.pop_all()
+    gitignore.complete_file()
 
 
 def _create_file(path: Path, content: bytes, undo: ExitStack) -> None:

@@ -8,6 +8,7 @@ from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.decoding import read_user_text
+from etcd_cluster.project.init import gitignore
 from etcd_cluster.project.init.installation import create_environment
 from etcd_cluster.project.links import ENVIRONMENT, link_files
 
@@ -30,4 +31,5 @@ def repair_environment() -> Answer:
         create_environment(ENVIRONMENT, Path(wheel[0]))
     except OSError as error:
         raise OperationError(f"{error.filename} cannot be written: {error.strerror}") from None
+    gitignore.complete_file()
     return Answer(f"{ENVIRONMENT} uses this installation now.")

@@ -47,6 +47,19 @@ def test_the_repair_keeps_the_version_of_the_project(loss) -> None:
     subprocess.run([ENVIRONMENT / "bin/python", "-c", "import own_version, pulumi"], check=True)
 
 
+@pytest.mark.needs("git")
+@pytest.mark.parametrize("before", ["", "own", ".clients/\n.venv/\n"])
+def test_git_ignores_snapshots_and_keys_after_a_repair(before: str) -> None:
+    Path(".gitignore").write_text(before)
+    repair_environment()
+    repaired = Path(".gitignore").read_text()
+    subprocess.run(["git", "init", "-q"], check=True)
+    for name in ("etcd.db", "etcd.db.gz", "etcd.db.part", ".clients/admin/client.key", *before.split()):
+        subprocess.run(["git", "check-ignore", "-q", name], check=True)
+    repair_environment()
+    assert Path(".gitignore").read_text() == repaired
+
+
 def test_an_environment_that_pip_has_filled_is_not_touched() -> None:
     link_files()[0].unlink()
     assert not is_link_broken()
