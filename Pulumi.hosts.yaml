@@ -1,6 +1,6 @@
 # Five members on existing hosts, which are reached over SSH. Write your own addresses and host keys.
 # `make up STACK=hosts` creates five container machines in the lab, and uses a copy of this file with their addresses and keys.
-# If etcd-cluster:ssh.private_key is not set, the SSH agent is used.
+# It logs in with your own SSH keys.
 config:
   etcd-cluster:name: hosts
   etcd-cluster:release:

@@ -228,7 +228,7 @@ class ClientAccessArgs(TypedDict, total=False):
 
 
 class ClientHostArgs(TypedDict, total=False):
-    """The SSH connection to a client host. It uses `ssh.private_key` or the SSH agent."""
+    """The SSH connection to a client host. It uses `ssh.private_key` or your own SSH keys."""
 
     address: Input[str]
     port: int

@@ -68,7 +68,7 @@ ClientHostName = Annotated[
 
 
 class ClientHostConfig(Strict):
-    """The SSH connection to a client host. It uses `ssh.private_key` or the SSH agent."""
+    """The SSH connection to a client host. It uses `ssh.private_key` or your own SSH keys."""
 
     address: LoginAddress | None = Field(
         default=None,

@@ -131,9 +131,10 @@ class Ssh(Strict):
 
     private_key: PrivateKey | None = Field(
         default=None,
-        description="The private key in OpenSSH format, without a passphrase. Set it as a secret: "
+        description="A private key that everybody who uses the stack shares, so not a personal "
+        "one. In OpenSSH format, without a passphrase. Set it as a secret: "
         "`pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. "
-        "If not set, the SSH agent provides the key.",
+        "If not set, each operator uses [their own keys](logins.md#ssh-keys).",
     )
     private_keys: Annotated[dict[Label, PrivateKey], Kind("mapping")] = Field(
         default={},
@@ -142,8 +143,8 @@ class Ssh(Strict):
     )
     identity_file: Text | None = Field(
         default=None,
-        description="An SSH certificate or public key file on the machine that runs the command. "
-        "It is read for each connection and offered first ([logins.md](logins.md#certificates)).",
+        description="The path of an SSH key or certificate that is offered first, if the machine "
+        "that runs the command has it ([logins.md](logins.md#ssh-keys)).",
         examples=["~/.ssh/id_ed25519-cert.pub"],
     )
     agent: Text | None = Field(

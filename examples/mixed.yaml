@@ -1,5 +1,4 @@
-# Two VMs on a hypervisor and one existing host in one cluster. To set the private key for the existing host:
-#   pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE
+# Two VMs on a hypervisor and one existing host in one cluster. The existing host must accept your SSH key.
 config:
   etcd-cluster:name: prod
   etcd-cluster:release:

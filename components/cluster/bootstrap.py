@@ -17,8 +17,10 @@ from etcd_cluster.components.bridge.local_commands import (
 from etcd_cluster.components.bridge.operation_input import DesiredInput
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.stack.recorded_state import RecordedState
+from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.state.recorded import BOOTSTRAP, RolloutOutput
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.recorded import BOOTSTRAP, ROLLOUT, RolloutOutput
 
 
 def needs_bootstrap_resource(spec: ClusterSpec, state: RecordedState) -> bool:
@@ -26,11 +28,25 @@ def needs_bootstrap_resource(spec: ClusterSpec, state: RecordedState) -> bool:
 
     Normally the first rollout starts the cluster and records its ID. If the rollout also writes to
     client hosts, it can fail there, and the ID must be recorded before that. A stack that already
-    has the separate resource keeps it.
+    has the separate resource keeps it, unless that would keep a former SSH key in the state.
     """
-    if state.is_bootstrapped:
-        return bool(state.command(BOOTSTRAP).stdout)
-    return bool(spec.clients_with_hosts) and not spec.adopt
+    if not state.is_bootstrapped:
+        return bool(spec.clients_with_hosts) and not spec.adopt
+    bootstrap = state.command(BOOTSTRAP)
+    if bootstrap.stdout and state.command(ROLLOUT).stdout:
+        return not _has_former_key(Desired.model_validate_json(bootstrap.stdin), spec)
+    return bool(bootstrap.stdout)
+
+
+def _has_former_key(recorded: Desired, spec: ClusterSpec) -> bool:
+    """Return whether `recorded` contains an SSH key that the configuration no longer has."""
+    for member in recorded.members:
+        hops = member.host.with_jump_hosts
+        for hop in hops[1:] if member.data_volume else hops:  # Pulumi creates the key for a VM
+            key: object = spec.configuration.ssh.key_of(hop.key_name)
+            if hop.private_key not in (None, key) and not isinstance(key, LateValue):
+                return True
+    return False
 
 
 def create_bootstrap(

@@ -55,7 +55,7 @@ def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.Resourc
     """Add `delete_before_replace` and the hooks that run before a resource writes to a host.
 
     If SSH_AUTH_SOCK names an unreachable SSH agent, the hook fails with an explanation.
-    pulumi-command would connect to that agent even if the host has a private key, and its
+    pulumi-command would connect to that agent although the host has a private key, and its
     environment cannot be changed from here. The check is a hook so that a run that writes nothing
     to the host still succeeds.
     """
@@ -82,7 +82,7 @@ def agent_problem(path: str) -> str:
         return (
             f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK "
             f"({error.strerror or error}), so Pulumi cannot upload files.\n"
-            "If the hosts need a key from the agent, start one. Otherwise, run in this shell:\n"
+            "Run in this shell:\n"
             "  unset SSH_AUTH_SOCK\n"
             f"Then run {quoted_pulumi('up')} again."
         )

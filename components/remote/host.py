@@ -20,7 +20,7 @@ class SshLogin:
     port: int = 22
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
-    private_key: pulumi.Input[str] | None  # None (also recorded): use the SSH agent
+    private_key: pulumi.Input[str] | None  # None (also recorded): use the operator's own keys
     jump: "SshLogin | None" = None
     key_name: str | None = None
     identity_file: str | None = None
@@ -32,11 +32,14 @@ class SshLogin:
 
     @property
     def needs_relay(self) -> bool:
-        """Whether the connection uses options that pulumi-command lacks, so it needs a relay."""
+        """Whether the connection uses options that pulumi-command lacks, so it needs a relay.
+
+        That includes the operator's key files: pulumi-command would record them in the state.
+        """
         if self.jump and (self.jump.jump or self.jump.needs_relay):
             return True
         unknown = (self.identity_file, self.agent, self.proxy_command, self.sudo_password)
-        return any(value is not None for value in unknown)
+        return self.private_key is None or any(value is not None for value in unknown)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -12,6 +12,7 @@ from etcd_cluster.ssh.attempts import ClosedError, NoAnswerError
 from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.ssh.identity_file import identity_keys, identity_problem
 from etcd_cluster.ssh.library import asyncssh
+from etcd_cluster.ssh.own_keys import find_own_keys
 from etcd_cluster.state.desired import SshAccess
 
 RSA_SIGNATURES = ["rsa-sha2-512", "rsa-sha2-256"]  # an ssh-rsa key signs with these
@@ -29,16 +30,15 @@ UNREADABLE_KEY = (
     "`host_key` or `ssh.private_key` cannot be read: write both keys in the format of OpenSSH"
 )
 NO_KEY = (
-    "there is no SSH key: set ssh.private_key, or start an SSH agent with a key (SSH_AUTH_SOCK)"
+    "there is no SSH key: no SSH agent has one, and ssh has no key file without a passphrase for "
+    "this host. Load your key into an SSH agent with ssh-add"
 )
-NO_ANSWER = (
-    "the SSH agent (SSH_AUTH_SOCK) does not list its keys: "
-    "restart the SSH agent, or set ssh.private_key"
-)
+NO_ANSWER = "the SSH agent (SSH_AUTH_SOCK) does not list its keys: restart the SSH agent"
 REJECTED = "the host rejects the SSH user or key"
 UNUSABLE = "there is no usable SSH key"
 TOO_MANY_KEYS = (
-    "the SSH agent has more keys than sshd tries. Name the right public key in ssh.identity_file"
+    "this machine has more keys than sshd tries. "
+    "Name the right one for this host in ~/.ssh/config, with IdentityFile and IdentitiesOnly"
 )
 ADVICE = {  # by the class of asyncssh's error
     "KeyImportError": UNREADABLE_KEY,
@@ -94,13 +94,15 @@ def connect_options(access: SshAccess) -> dict[str, Any]:
         "preferred_auth": "publickey",
         "keepalive_interval": 5,
         "keepalive_count_max": 3,
-        "agent_path": None,  # `login_keys` uses the agent: asyncssh would also try ~/.ssh
+        "agent_path": None,  # `login_keys` uses the agent: it decides on the order of keys
     }
 
 
 @asynccontextmanager
-async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
-    """Yield the SSH keys to offer, starting with that of `identity_file`.
+async def login_keys(
+    access: SshAccess, name: str = ""
+) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
+    """Yield the SSH keys to offer to the host `name`, starting with that of `identity_file`.
 
     If the host rejects them for a known reason, such as an expired certificate, raise a
     NoAccessError that explains it.
@@ -109,12 +111,11 @@ async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKe
     async with AsyncExitStack() as stack:
         keys: Sequence[asyncssh.SSHKeyPair] = ()
         try:
-            keys = await stack.enter_async_context(_stored_or_agent_keys(access))
+            keys = _stored_keys(access) or await stack.enter_async_context(_own_keys(access, name))
         except NoAccessError:
             if not file:
                 raise
-        first = identity_keys(file, keys) if file else []
-        keys = [*first, *(key for key in keys if key not in first)]
+        keys = _distinct([*(identity_keys(file, keys) if file else []), *keys])
         if not keys:
             raise NoAccessError(
                 f"{UNUSABLE}: {identity_problem(file, keys)}", kind=FailureKind.UNUSABLE_KEY
@@ -131,15 +132,45 @@ async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKe
             raise
 
 
-@asynccontextmanager
-async def _stored_or_agent_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
+def _stored_keys(access: SshAccess) -> Sequence[asyncssh.SSHKeyPair]:
     if access.private_key is not None:
         key = asyncssh.import_private_key(access.private_key.get_secret_value())
-        yield asyncssh.load_keypairs([key])
-        return
+        return asyncssh.load_keypairs([key])
     if access.key_name:
         raise NoAccessError(f"there is no SSH key: set ssh.private_keys.{access.key_name}")
-    socket = _agent_socket(access)
+    return ()
+
+
+@asynccontextmanager
+async def _own_keys(access: SshAccess, name: str) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
+    """Yield the operator's keys: those of the SSH agent, then those in files."""
+    own = await asyncio.to_thread(find_own_keys, access.address, name)
+    async with AsyncExitStack() as stack:
+        keys: list[asyncssh.SSHKeyPair] = []
+        failure = NoAccessError(NO_KEY)
+        try:
+            keys += await stack.enter_async_context(agent_keys(access.agent, own.agent))
+        except NoAccessError as error:
+            failure = error
+        for file in own.files:
+            keys += identity_keys(file, keys)
+        if not keys:
+            raise failure
+        yield [*(key for file in own.preferred for key in identity_keys(file, keys)), *keys]
+
+
+def _distinct(keys: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
+    """Return each key once, because sshd allows only a few attempts."""
+    return list({key.public_data: key for key in keys}.values())
+
+
+@asynccontextmanager
+async def agent_keys(*sockets: str | None) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
+    """Yield the keys of the SSH agent at the first of `sockets` that exists, or at SSH_AUTH_SOCK.
+
+    Raise NoAccessError if there are none.
+    """
+    socket = _agent_socket(sockets)
     if not socket:
         raise NoAccessError(NO_KEY)
     try:
@@ -147,18 +178,18 @@ async def _stored_or_agent_keys(access: SshAccess) -> AsyncIterator[Sequence[asy
     except OSError:
         raise NoAccessError(NO_KEY) from None
     try:
-        yield await _agent_keys(agent)
+        yield await _listed_keys(agent)
     finally:
         # Do not wait for the close: that raises an error if the agent has closed the connection.
         agent.close()
 
 
-def _agent_socket(access: SshAccess) -> str:
-    configured = os.path.expanduser(os.path.expandvars(access.agent or ""))
-    return configured if os.path.exists(configured) else os.environ.get("SSH_AUTH_SOCK", "")
+def _agent_socket(sockets: Sequence[str | None]) -> str:
+    paths = (os.path.expanduser(os.path.expandvars(path)) for path in sockets if path)
+    return next(filter(os.path.exists, paths), os.environ.get("SSH_AUTH_SOCK", ""))
 
 
-async def _agent_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPair]:
+async def _listed_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPair]:
     try:
         async with asyncio.timeout(AGENT):
             keys = await agent.get_keys()

@@ -274,13 +274,14 @@ class Connections:
         dialer = self._dialers[access]
         deadline = self.clock() + dialer.patience
         options = connect_options(access)
+        name = next((name for name, host in self._access.items() if host == access), "")
         if dialer.attempts.is_vm:  # a busy VM answers as slowly after the login as before it
             options["keepalive_interval"] = min(self._attempt_seconds, ANSWER)
         tcp_seconds = GLANCE if dialer.was_silent else self._attempt_seconds
         while True:
             try:
                 tunnel = await self._open_tunnel(access.jump) if access.jump else None
-                async with login_keys(access) as keys:
+                async with login_keys(access, name) as keys:
                     attempt = options | {"client_keys": keys, "tunnel": tunnel}
                     return await _connect(access, attempt, self._attempt_seconds, tcp_seconds)
             except (asyncssh.HostKeyNotVerifiable, NoAccessError):

@@ -1,7 +1,7 @@
-"""Loads SSH certificates and public keys from this machine.
+"""Loads SSH keys and certificates from this machine.
 
-A certificate is often valid for only a few hours, so a stack stores its path and each login reads
-the file again.
+A stack stores only the path, and each login reads the file again: a private key must stay on its
+owner's machine, and a certificate is often valid for only a few hours.
 """
 
 import base64
@@ -20,19 +20,22 @@ USER_CERTIFICATE = 1
 
 
 def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
-    """Return the key pairs for a certificate or public key file, the certified one first.
+    """Return the key pairs for a key file or a certificate, the certified one first.
 
     The private key must be in `known` or next to the file. Otherwise the result is empty.
     """
     path = _public_path(name)
     certificate = _read_certificate(path)
+    private_path = Path(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
     try:
-        public = certificate.key if certificate else asyncssh.import_public_key(_content(path))
+        public = certificate.key if certificate else _read_public_key(path)
     except (OSError, ValueError):
         return []
     with suppress(OSError, ValueError):  # a key with a passphrase must come from the agent
-        private_path = Path(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
-        beside = asyncssh.import_private_key(_content(private_path))
+        # The validation takes a large part of a second, and the key is the operator's own.
+        beside = asyncssh.import_private_key(
+            _content(private_path), unsafe_skip_rsa_key_validation=True
+        )
         if not beside.algorithm.startswith(FIDO):
             known = [*known, *asyncssh.load_keypairs([beside])]
     key = next((key for key in known if key.public_data == public.public_data), None)
@@ -49,11 +52,15 @@ def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -
         path = _public_path(name)
         if problem := _validity_problem(_read_certificate(path), name):
             return problem
-        if not os.path.isfile(path):
-            return f"this machine has no file {name}. Get this file, or correct `identity_file`"
-        if not identity_keys(name, offered):
+        is_there = os.path.isfile(path)
+        if not is_there and not offered:  # with other keys, it may be a colleague's file
             return (
-                f"{name} is no certificate or public key, or its private key is missing. "
+                f"this machine has no file {name}, and no other key. "
+                "Load your key into an SSH agent with ssh-add, or correct `identity_file`"
+            )
+        if is_there and not identity_keys(name, offered):
+            return (
+                f"{name} is no SSH key or certificate, or its private key is missing or locked. "
                 "Load the private key into the SSH agent, or correct `identity_file`"
             )
     for key in offered:
@@ -80,6 +87,14 @@ def _public_path(name: str) -> Path:
     """Return the path of the certificate next to a private key, as ssh does, or else `name`."""
     path = os.path.expanduser(name)
     return Path(path + CERTIFICATE if os.path.isfile(path + CERTIFICATE) else path)
+
+
+def _read_public_key(path: Path) -> asyncssh.SSHKey:
+    """Return the public key in a key file. Some formats of private keys reveal it only unlocked."""
+    try:
+        return asyncssh.import_public_key(_content(path))
+    except (OSError, ValueError):
+        return asyncssh.import_public_key(_content(Path(f"{path}.pub")))
 
 
 def _read_certificate(path: Path) -> asyncssh.SSHCertificate | None:

@@ -26,7 +26,7 @@ AS_REVISION = Field(
 
 
 class SshAccess(Record):
-    """SSH access to a host. Without `private_key`, the keys of the SSH agent are used."""
+    """SSH access to a host. Without `private_key`, the operator's own keys are used."""
 
     address: str
     port: int = 22

@@ -1,6 +1,5 @@
 # Three members on existing hosts, which `pulumi up` reaches over SSH. Replace each <placeholder>.
-# If ssh.private_key is not set, the SSH agent is used. To set it:
-#   pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE
+# It logs in with your own SSH keys.
 config:
   etcd-cluster:name: production
   etcd-cluster:release:

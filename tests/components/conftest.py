@@ -2,14 +2,14 @@
 
 import pytest
 
-from tests.components.stacks import RELEASE, VIRTUAL, existing, virtual
+from tests.components.stacks import RELEASE, STORED_KEY, VIRTUAL, existing, virtual
 from tests.helpers.program import Program, run
 
 
 @pytest.fixture(scope="session")
 def on_hosts() -> Program:
-    """Three existing hosts."""
-    return run({"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")})
+    """Three existing hosts, with an SSH key in the stack."""
+    return run({"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3"), "ssh": STORED_KEY})
 
 
 @pytest.fixture(scope="session")

@@ -18,6 +18,7 @@ VIRTUAL: dict[str, Any] = {
     "hypervisors": {"hv": {"uri": "qemu:///system", "network": "default", "subnet": "192.0.2.0/24"}},
     "image": {"source": "https://example.org/debian.qcow2", "sha256": "cd" * 32},
 }
+STORED_KEY = {"private_key": "-----BEGIN of all\n"}  # with it, pulumi-command connects to the hosts itself
 RESTIC = {"url": "https://example.org/restic.bz2?token=t0ken", "sha256": "ef" * 32}
 S3 = {"store": "s3:https://s3.example.org:9000/backups", "credentials": "ID:SE:CRET", "restic": RESTIC}
 # VMs of the first release read their seed from a CloudInitDisk, and have ed25519 host keys.

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.components.artifacts import artifacts
-from tests.components.stacks import RELEASE, existing
+from tests.components.stacks import RELEASE, STORED_KEY, existing
 from tests.helpers.program import Program, run
 
 
@@ -30,7 +30,7 @@ def with_uploads(tmp_path_factory: pytest.TempPathFactory) -> Program:
     archive = tmp_path_factory.mktemp("release") / "etcd.tar.gz"
     archive.write_text("etcd")
     release = {"version": "3.6.16", "archive": str(archive), "sha256": artifacts.file_sha256(archive)}
-    return run({"name": "c", "release": release, "members": existing("m1", "m2", "m3")})
+    return run({"name": "c", "release": release, "members": existing("m1", "m2", "m3"), "ssh": STORED_KEY})
 
 
 @pytest.mark.parametrize("fixture", ["on_hosts", pytest.param("with_uploads", marks=pytest.mark.slow)])

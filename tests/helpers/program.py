@@ -69,9 +69,15 @@ class Registered:
     outputs: dict[str, Any]  # that a component has registered
 
     @property
+    def shell_input(self) -> str:
+        """What `install` sends to the host, through pulumi-command or through `relay`."""
+        stdin = self.inputs["stdin"]["value"]
+        return json.loads(stdin)["shell_input"] if stdin.startswith("{") else stdin
+
+    @property
     def script_arguments(self) -> str:
         """The line in which `install` sets them."""
-        return readable_input(self.inputs["stdin"]["value"]).partition("\n")[0]
+        return readable_input(self.shell_input).partition("\n")[0]
 
 
 Program = dict[str, Registered]
@@ -180,7 +186,7 @@ def _registered(done: subprocess.CompletedProcess[str]) -> Program:
 async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: bool) -> None:
     mocks.set_mocks(monitor.mocks, project="etcd-cluster", stack="test", preview=preview, monitor=monitor)
     values = {f"etcd-cluster:{k}": v if isinstance(v, str) else json.dumps(v) for k, v in config.items()}
-    pulumi.runtime.set_all_config(values)
+    pulumi.runtime.set_all_config(values, ["etcd-cluster:ssh"] if "private_key" in config.get("ssh", {}) else [])
     registered = asyncio.get_running_loop().create_future()
     registered.set_result(None)  # mocks have no callback server: hooks are registered, but never run
     hooks = "pulumi.resource_hooks.register"

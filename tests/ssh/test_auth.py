@@ -23,6 +23,15 @@ from tests.ssh.servers import HOST, USER, access, private, server
 BETWEEN = asyncssh.generate_private_key("ssh-ed25519")
 
 
+@pytest.fixture(autouse=True)
+def ssh_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """An empty ~/.ssh, and no agent."""
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+    (tmp_path / ".ssh").mkdir()
+    return tmp_path / ".ssh"
+
+
 async def log_in(fix_option: SshAccess) -> None:
     """Runs a script that fails on the host, because the directory of its lock is missing: so the login works."""
     target = DesiredMember(name="m1", address="192.0.2.1", host=fix_option, host_identity="x")
@@ -53,10 +62,10 @@ def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     process.wait()
 
 
-def with_agent() -> None:
+def with_own_keys(**settings: object) -> None:
     async def run() -> None:
         async with server(HOST) as port:
-            await log_in(access(port, HOST, None))
+            await log_in(copy_with(access(port, HOST, None), **settings))
 
     asyncio.run(run())
 
@@ -73,19 +82,57 @@ def test_a_jump_host_with_another_host_key_than_expected_is_named() -> None:
 
 def test_a_key_of_the_ssh_agent_is_used(agent: Path) -> None:  # noqa: ARG001
     subprocess.run(["ssh-add", "-q", "-"], input=USER.export_private_key(), check=True)
-    with_agent()
+    with_own_keys()
 
 
-def test_the_error_for_an_agent_without_a_key_has_both_fixes(agent: Path) -> None:  # noqa: ARG001
-    with pytest.raises(UnreachableError, match=r"set ssh\.private_key, or start an SSH agent") as failed:
-        with_agent()
+def test_the_error_for_an_agent_without_a_key_has_a_fix(agent: Path) -> None:  # noqa: ARG001
+    with pytest.raises(UnreachableError, match=r"there is no SSH key: .* with ssh-add") as failed:
+        with_own_keys()
     assert failed.value.exists  # the missing key does not mean that the host is gone
 
 
-def test_the_error_for_a_missing_agent_has_both_fixes(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_error_for_a_missing_agent_has_a_fix(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("SSH_AUTH_SOCK", str(tmp_path / "gone"))
-    with pytest.raises(UnreachableError, match=r"set ssh\.private_key, or start an SSH agent"):
-        with_agent()
+    with pytest.raises(UnreachableError, match=r"there is no SSH key: .* with ssh-add"):
+        with_own_keys()
+
+
+@pytest.mark.needs("ssh")
+@pytest.mark.parametrize("host", ["*", "127.0.0.*", "m1", "alias other\n HostName 127.0.0.1"])
+def test_the_key_file_that_ssh_has_for_the_host_is_used(ssh_folder: Path, host: str) -> None:
+    USER.write_private_key(ssh_folder / "work")
+    (ssh_folder / "config").write_text(f"Host {host}\n IdentityFile ~/.ssh/work\n")
+    with_own_keys()
+
+
+def test_the_key_file_of_another_host_is_not_used(ssh_folder: Path) -> None:
+    USER.write_private_key(ssh_folder / "work")
+    (ssh_folder / "config").write_text("Host other\n HostName 127.0.0.11\n IdentityFile ~/.ssh/work\n")
+    with pytest.raises(UnreachableError, match="there is no SSH key"):
+        with_own_keys()
+
+
+def test_a_default_key_file_needs_neither_ssh_nor_the_file_of_a_colleague(ssh_folder: Path, monkeypatch) -> None:
+    USER.write_private_key(ssh_folder / "id_ed25519")
+    monkeypatch.setenv("PATH", str(ssh_folder))
+
+    async def offered() -> list[bytes]:
+        async with auth.login_keys(copy_with(access(22, HOST, None), identity_file="~/.ssh/of-ana")) as keys:
+            return [key.public_data for key in keys]
+
+    assert asyncio.run(offered()) == [USER.public_data]
+
+
+def test_a_key_file_is_used_next_to_an_agent_with_another_key(agent: Path, ssh_folder: Path) -> None:  # noqa: ARG001
+    subprocess.run(["ssh-add", "-q", "-"], input=BETWEEN.export_private_key(), check=True)
+    USER.write_private_key(ssh_folder / "id_ed25519")
+    with_own_keys()
+
+
+def test_a_stack_that_stores_a_key_uses_no_other(ssh_folder: Path) -> None:
+    USER.write_private_key(ssh_folder / "id_ed25519")
+    with pytest.raises(UnreachableError, match="rejects"):
+        with_own_keys(private_key=private(BETWEEN))
 
 
 def hang_up(listening: socket.socket) -> None:
@@ -106,7 +153,7 @@ def test_an_agent_that_does_not_answer_is_reported(
         if closes:
             Thread(target=hang_up, args=[there]).start()
         with pytest.raises(UnreachableError, match=r"the SSH agent .* does not list its keys: restart the SSH agent"):
-            with_agent()
+            with_own_keys()
 
 
 def test_the_error_for_a_user_without_sudo_has_a_fix(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,7 @@ from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.project.init import members
 from etcd_cluster.project.init.addresses import choose_addresses
 from etcd_cluster.project.init.existing_stack import ExistingStack, read_stack
-from etcd_cluster.project.init.identities import AGENT, LoginKey, candidate_keys
+from etcd_cluster.project.init.identities import LoginKey, candidate_keys
 from etcd_cluster.project.init.logins import KeyNames, key_choices
 from etcd_cluster.project.init.members import Keys, SurveyedHost
 from etcd_cluster.project.init.passwords import read_password
@@ -83,10 +83,9 @@ def _refuse_member(host: SurveyedHost, stack: ExistingStack) -> None:
 def _advice(stack: ExistingStack, declared: Mapping[str, Keys], survey: Survey) -> str:
     lines = stack.size_advice(len(declared))
     for key in dict.fromkeys(survey.keys.values()):
-        if stack.ssh and key.private_key not in _key_names(stack.ssh) and not key.identity_file:
-            used = "ssh.private_key of the stack" if stack.ssh.private_key else AGENT.name
+        if stack.ssh and stack.ssh.private_key and not (key.private_key or key.identity_file):
             lines.append(
-                f"This SSH connection used {key.name}, but 'pulumi up' uses {used}. "
+                f"This SSH connection used {key.name}, but 'pulumi up' uses ssh.private_key. "
                 "Make sure that the host accepts that key too."
             )
     routes = {"jump": "jump host", "proxy_command": "proxy command"}

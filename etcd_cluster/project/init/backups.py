@@ -9,8 +9,8 @@ from etcd_cluster.config.backup import SFTP, parse_store
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.project.init import software
 from etcd_cluster.project.init.members import Keys
-from etcd_cluster.project.init.openssh import SSH_PORT, Destination, resolve_destination
 from etcd_cluster.project.init.request import InitRequest
+from etcd_cluster.ssh.openssh import SSH_PORT, Destination, resolve_destination
 
 
 def backup_store(request: InitRequest) -> str:

@@ -8,12 +8,12 @@ from typing import Any, TypeVar
 
 from etcd_cluster.advice.errors import OperationError, UnreachableError
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
-from etcd_cluster.project.init import openssh
 from etcd_cluster.project.init.host_keys import PresentedKey, key_type, wanted_types
-from etcd_cluster.project.init.openssh import Destination, KnownKey
+from etcd_cluster.ssh import openssh
 from etcd_cluster.ssh.auth import RSA_SIGNATURES, failure_reason, is_login_refused
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.library import asyncssh
+from etcd_cluster.ssh.openssh import Destination, KnownKey
 from etcd_cluster.ssh.proxy import ProxyProcess
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 

@@ -10,8 +10,8 @@ from etcd_cluster.advice.errors import InvalidInputError, RefusalError, StoppedE
 from etcd_cluster.common.text_layout import numbered_steps, with_commands
 from etcd_cluster.config.host_keys import LENGTHS
 from etcd_cluster.local.terminal import is_terminal
-from etcd_cluster.project.init.openssh import Destination, KnownKey
 from etcd_cluster.project.init.terminal import NOT_WRITTEN, ask, tell
+from etcd_cluster.ssh.openssh import Destination, KnownKey
 
 FINGERPRINT_COMMAND = "ssh-keygen -lf /etc/ssh/ssh_host_{}_key.pub"
 

@@ -1,9 +1,9 @@
-"""Finds the SSH credentials that a stack could use: the agent, private keys and certificates."""
+"""Finds the SSH credentials that could log in: the agent, private keys and certificates."""
 
 import asyncio
 import os
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 from pydantic import SecretStr
@@ -11,24 +11,24 @@ from pydantic import SecretStr
 from etcd_cluster.advice.errors import InvalidInputError, RefusalError
 from etcd_cluster.common.decoding import read_user_text
 from etcd_cluster.config.rules.access import HAS_PASSPHRASE, is_fido_key
-from etcd_cluster.project.init.openssh import Destination, short_path
 from etcd_cluster.shell.arguments import quote_argument
-from etcd_cluster.ssh.auth import NoAccessError, login_keys
-from etcd_cluster.ssh.identity_file import CERTIFICATE, identity_keys
+from etcd_cluster.ssh.auth import NoAccessError, agent_keys
+from etcd_cluster.ssh.identity_file import CERTIFICATE
 from etcd_cluster.ssh.library import asyncssh
-from etcd_cluster.state.desired import SshAccess
+from etcd_cluster.ssh.openssh import Destination, short_path
+from etcd_cluster.ssh.own_keys import DEFAULT_FILES
 
 
 @dataclass(frozen=True)
 class LoginKey:
-    """A private key, a certificate, or all keys of the SSH agent."""
+    """A private key, a certificate, or the keys that every run finds by itself."""
 
     name: str  # for messages
-    private_key: SecretStr | None = None
+    private_key: SecretStr | None = None  # lets `init` try this key alone. It is never stored
     identity_file: str | None = None
 
 
-AGENT = LoginKey("the SSH agent")
+OWN_KEYS = LoginKey("the SSH agent and the default key files")
 
 
 def candidate_keys(
@@ -70,40 +70,26 @@ def common_agent(hosts: Iterable[Destination]) -> str | None:
 
 
 def _keys_of_ssh(host: Destination, *, has_agent: bool) -> list[LoginKey]:
-    """Return the keys, certificates and agent that ssh would use for this host, in order."""
+    """Return the keys and certificates that ssh would use for this host, in order.
+
+    A later run may not know the host by this name, so a file with another name than the default
+    ones is tried first, and the stack records its path.
+    """
     beside = [Path(f"{file}{CERTIFICATE}") for file in host.identity_files]
+    certificates = _public_files([*host.certificate_files, *beside])
     files = [key for file in host.identity_files if (key := _usable_key(file))]
-    certificates = [
-        _with_private_key(certificate, files)
-        for certificate in _public_files([*host.certificate_files, *beside])
-    ]
+    special = [key for key in files if key.identity_file not in DEFAULT_FILES]
     if not has_agent:
-        return [*certificates, *files]
-    if not host.identities_only:
-        return [*certificates, AGENT, *files]
+        return [*certificates, *special, *([OWN_KEYS] if files != special else [])]
     # An agent with many keys uses up the attempts that sshd allows.
     locked = [str(file) for file in host.identity_files if not _usable_key(file)]
     public = _public_files([Path(f"{name.removesuffix('.pub')}.pub") for name in locked])
-    return [*certificates, *files, AGENT, *public]
+    return [*certificates, *special, OWN_KEYS, *files, *public]
 
 
 def _public_files(files: Sequence[Path]) -> list[LoginKey]:
     names = map(short_path, filter(os.path.isfile, files))
     return [LoginKey(name, identity_file=name) for name in names]
-
-
-def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> LoginKey:
-    """Return the SSH certificate, with the matching private key from `files` if it needs one.
-
-    It needs none if its private key file is next to the certificate file.
-    """
-    if identity_keys(certificate.name, []):
-        return certificate
-    for secret in (key.private_key for key in files if key.private_key):
-        pairs = asyncssh.load_keypairs([asyncssh.import_private_key(secret.get_secret_value())])
-        if identity_keys(certificate.name, pairs):
-            return replace(certificate, private_key=secret)
-    return certificate
 
 
 def agent_command(files: Sequence[Path]) -> str:
@@ -114,7 +100,7 @@ def agent_command(files: Sequence[Path]) -> str:
 
 
 def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
-    file = Path(os.path.expanduser(typed.removesuffix(CERTIFICATE)))
+    file = Path(os.path.expanduser(typed.removesuffix(CERTIFICATE))).absolute()
     if file.suffix == ".pub" and os.path.isfile(file.with_suffix("")):
         file = file.with_suffix("")
     try:
@@ -123,7 +109,7 @@ def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
         raise InvalidInputError(
             f"the key {file} cannot be read: {error.strerror}. Correct --identity."
         ) from None
-    certificates = _public_files([Path(f"{file}{CERTIFICATE}").absolute()])
+    certificates = _public_files([Path(f"{file}{CERTIFICATE}")])
     if key := _usable_key(file):
         return [*certificates, key]
     if not (HAS_PASSPHRASE.search(text) or is_fido_key(text)):
@@ -134,7 +120,7 @@ def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
             f"the key {file} {reason}, so a stack can use it only through an SSH agent.\n"
             f"Load the key, then run the command again:\n{agent_command([file])}"
         )
-    return [*certificates, AGENT]
+    return [*certificates, *_public_files([file])]
 
 
 def _usable_key(file: Path) -> LoginKey | None:
@@ -144,7 +130,8 @@ def _usable_key(file: Path) -> LoginKey | None:
         asyncssh.import_private_key(text)
     except ValueError:
         return None
-    return None if is_fido_key(text) else LoginKey(short_path(file), SecretStr(text))
+    name = short_path(file)
+    return None if is_fido_key(text) else LoginKey(name, SecretStr(text), name)
 
 
 def _key_text(file: Path) -> str:
@@ -156,7 +143,7 @@ def _key_text(file: Path) -> str:
 
 async def _has_agent_keys(agent: str | None) -> bool:
     try:
-        async with login_keys(SshAccess(address="", user="", host_key="", agent=agent)):
+        async with agent_keys(agent):
             return True
     except NoAccessError:
         return False

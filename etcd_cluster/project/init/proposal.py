@@ -18,16 +18,15 @@ from etcd_cluster.project.init.identities import LoginKey, candidate_keys
 from etcd_cluster.project.init.logins import (
     Secrets,
     key_choices,
-    key_names,
     login_secrets,
     with_secrets,
 )
 from etcd_cluster.project.init.members import Keys, SurveyedHost
-from etcd_cluster.project.init.openssh import Destination
 from etcd_cluster.project.init.passwords import read_password
 from etcd_cluster.project.init.request import InitRequest
 from etcd_cluster.project.init.stack_file import cluster_name
 from etcd_cluster.project.init.survey import SECONDS, Survey, resolve_hosts
+from etcd_cluster.ssh.openssh import Destination
 from etcd_cluster.ssh.script import Script
 
 
@@ -138,7 +137,7 @@ def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
 def _member_keys(hosts: dict[str, SurveyedHost], addresses: Sequence[str], survey: Survey) -> Keys:
     """Return the `members` configuration, with shared SSH settings moved to `ssh`."""
     used = _used_keys(hosts, survey)
-    choices = key_choices(used, key_names(used))
+    choices = key_choices(used, {})
     declared = {
         name: members.member_keys(hosts[name], address, choices)
         for name, address in zip(hosts, addresses, strict=True)
@@ -156,7 +155,7 @@ def _used_keys(hosts: dict[str, SurveyedHost], survey: Survey) -> dict[Destinati
 
 def _secrets(hosts: dict[str, SurveyedHost], survey: Survey) -> Secrets:
     passwords = {name: survey.passwords.get(host.destination) for name, host in hosts.items()}
-    return login_secrets(key_names(_used_keys(hosts, survey)), survey.sudo_password, passwords)
+    return login_secrets(survey.sudo_password, passwords)
 
 
 async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destination]) -> Keys:

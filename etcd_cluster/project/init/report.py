@@ -16,13 +16,13 @@ from etcd_cluster.project.init.backend import SERVICE
 from etcd_cluster.project.init.folder import ProjectFolder
 from etcd_cluster.project.init.loopback import BYPASS_PROXY
 from etcd_cluster.project.init.members import Keys
-from etcd_cluster.project.init.openssh import SSH_PORT
 from etcd_cluster.project.init.proposal import StackProposal
+from etcd_cluster.ssh.openssh import SSH_PORT
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE
 
 STORE_LOGINS = {  # what the credentials file must contain, by kind of store
     "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",
-    "sftp": "a private key for the backup store, without a passphrase",
+    "sftp": "a new private key only for the backup store, without a passphrase,",
 }
 NO_LIFECYCLE_RULE = (
     "no lifecycle rule of the bucket may delete old files: that destroys all backups"
@@ -151,13 +151,7 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         requests = f"the first 'pulumi up' only writes two requests into {folder}"
         yield "CA", f"{requests}; run it again when your company has signed them"
     for key in result.proposal.keys:
-        if key.identity_file:
-            yield "SSH key", f"{key.name}, which every later run reads"
-        if key.private_key:
-            name = "its private key" if key.identity_file else key.name
-            yield "SSH key", f"{name}; {result.folder.stack_file} has an encrypted copy"
-        elif not key.identity_file:
-            yield "SSH key", "from the SSH agent, which every later run needs too"
+        yield "SSH key", f"from {key.name}; the stack has no copy, so colleagues use their own"
     if ("sudo_password",) in result.proposal.secrets:
         yield "sudo", f"with a password; {result.folder.stack_file} has an encrypted copy"
     yield "state", _backend_text(result.folder.backend_url)

@@ -66,8 +66,8 @@ class InitRequest(CommandOptions):
         stack = f"the name of the stack and of its cluster (default: {DEFAULT_STACK})"
         parser.add_argument("--stack", type=str.strip, metavar="NAME", help=stack)
         identity = (
-            "the private key for SSH; the stack stores it as a secret "
-            "(default: the SSH agent, or else the key that ssh uses)"
+            "the private key for SSH; the stack records only its path "
+            "(default: the keys that ssh uses)"
         )
         parser.add_argument("--identity", "-i", type=str.strip, metavar="KEY", help=identity)
         sudo = (

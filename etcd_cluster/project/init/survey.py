@@ -23,7 +23,6 @@ from etcd_cluster.project.init.contact import (
 from etcd_cluster.project.init.host_keys import PresentedKey
 from etcd_cluster.project.init.identities import LoginKey
 from etcd_cluster.project.init.members import Keys, SurveyedHost, SurveyedJump, parse_description
-from etcd_cluster.project.init.openssh import Destination, resolve_destination
 from etcd_cluster.project.init.passwords import valid_password
 from etcd_cluster.project.init.terminal import ask_secret
 from etcd_cluster.ssh.failure_kinds import FailureKind
@@ -33,6 +32,7 @@ from etcd_cluster.ssh.no_shell import (
     WrongPasswordError,
     no_shell_reason,
 )
+from etcd_cluster.ssh.openssh import Destination, resolve_destination
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.ssh.sudo import wrong_password_text
 from etcd_cluster.state.desired import SshAccess

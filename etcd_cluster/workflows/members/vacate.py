@@ -31,7 +31,7 @@ from etcd_cluster.state.subject import is_in_program
 from etcd_cluster.state.votes import member_vote
 
 CORRECT_LOGIN = (
-    "Correct the user and ssh.private_key in the configuration, "
+    "Correct the user and the SSH key in the configuration, "
     "or allow these SSH credentials on the host."
 )
 
@@ -141,7 +141,7 @@ def _login_fix(name: str, desired: Desired) -> str:
     login = desired.target(name).host
     fix = f"Pulumi uses the SSH credentials that the stack recorded. Allow {login.user} on the host"
     if login.private_key is None:
-        return f"{fix}, with a key of the SSH agent."
+        return f"{fix}, with your own SSH key."
     with suppress(asyncssh.KeyImportError):
         key = asyncssh.import_private_key(login.private_key.get_secret_value())
         return f"{fix}, with this line in authorized_keys:\n  {key.export_public_key().decode()}"

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from etcd_cluster.hypervisors.domains import has_same_owner
-from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
+from tests.components.stacks import PREVIOUS, RELEASE, STORED_KEY, VIRTUAL, existing, host_key, virtual
 from tests.helpers.program import PUBLIC_KEY, Program, run
 
 
@@ -38,7 +38,7 @@ def test_another_host_key_means_another_machine_unless_former_host_key_is_set() 
     def identities(**declared: str) -> list[object]:
         members = existing("m1", "m2", "m3")
         members["m2"] |= declared
-        program = run({"name": "c", "release": RELEASE, "members": members})
+        program = run({"name": "c", "release": RELEASE, "members": members, "ssh": STORED_KEY})
         assert declared.get("host_key", host_key(2)) in str(program["c-m2-install"].inputs["connection"])
         return [program[f"c-m2-{noun}"].inputs["triggers"] for noun in ("vacate", "lifecycle-shutdown", "membership")]
 
@@ -166,7 +166,7 @@ def test_uploads_and_operations_use_the_same_jump_host() -> None:
     jump = {"address": "198.51.100.9", "port": 2222, "user": "hop", "host_key": host_key(9)}
     members = existing("m1", "m2", "m3")
     members["m3"]["jump"] = jump | {"address": "198.51.100.10"}
-    program = run({"name": "c", "release": RELEASE, "members": members, "ssh": {"jump": jump}})
+    program = run({"name": "c", "release": RELEASE, "members": members, "ssh": STORED_KEY | {"jump": jump}})
     proxies = {
         name: one.inputs["connection"]["value"]["proxy"] for name, one in program.items() if "connection" in one.inputs
     }
@@ -187,7 +187,7 @@ def test_uploads_and_operations_use_the_same_jump_host() -> None:
 def test_an_address_for_ssh_changes_only_the_connections(on_hosts: Program) -> None:
     members = existing("m1", "m2", "m3")
     members["m2"]["ssh_address"] = "198.51.100.22"
-    program = run({"name": "c", "release": RELEASE, "members": members})
+    program = run({"name": "c", "release": RELEASE, "members": members, "ssh": STORED_KEY})
     assert program["c-m2-install"].inputs["connection"]["value"]["host"] == "198.51.100.22"
     target = json.loads(program["c-rollout"].inputs["stdin"]["value"])["members"][1]
     assert (target["address"], target["host"]["address"]) == ("192.0.2.22", "198.51.100.22")

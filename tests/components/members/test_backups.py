@@ -15,7 +15,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_values
 from etcd_cluster.environments.edits import find_edits
 from etcd_cluster.review.changes import Changes
-from tests.components.stacks import RELEASE, RESTIC, S3, existing, host_key, own_program
+from tests.components.stacks import RELEASE, RESTIC, S3, STORED_KEY, existing, host_key, own_program
 from tests.config.edits import PLAIN
 from tests.helpers.program import OUTPUTS, Program, run
 
@@ -36,7 +36,7 @@ def plain(of: ClusterSpec, member: int = 0) -> dict[str, str]:
 @pytest.fixture(scope="module")
 def installed(tmp_path_factory: pytest.TempPathFactory) -> Program:
     """The resources of a stack with backups on an S3 server."""
-    config = CONFIG | {"backup": S3}
+    config = CONFIG | {"backup": S3, "ssh": STORED_KEY}
     return run(
         {}, program=own_program(tmp_path_factory.mktemp("own"), f"EtcdCluster(probe=False, **{config!r}).export()")
     )

@@ -93,7 +93,7 @@ def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_t
     renewed = run(config, outputs)
     confirmed = run(config | {"certificates": {"copied": {"apiserver": "2027-01-01"}}}, outputs)
     for program, end in ((renewed, FIRST), (confirmed, SECOND)):
-        script = readable_input(program["c-m1-install"].inputs["stdin"]["value"])
+        script = readable_input(program["c-m1-install"].shell_input)
         assert f"apiserver={datetime.fromisoformat(end).timestamp():.0f}" in script
     assert renewed["c-rollout"].inputs["stdin"] == confirmed["c-rollout"].inputs["stdin"]
 

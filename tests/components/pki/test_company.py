@@ -157,11 +157,11 @@ def test_members_change_only_after_both_certificates_are_signed_and_never_get_th
     waiting = site.run(2)
     assert {"c-peer-authority-g2-request", "c-client-authority-g2-request"} <= set(waiting)
     assert "renewal" not in waiting["c-rollout"].inputs["stdin"]["value"]
-    assert own.certificate not in waiting["c-m1-install"].inputs["stdin"]["value"]
+    assert own.certificate not in waiting["c-m1-install"].shell_input
     site.write(2, own.chain)
     begun = site.run(2)
     assert '"by_company": true' in begun["c-rollout"].inputs["stdin"]["value"]
-    installed = begun["c-m1-install"].inputs["stdin"]["value"]
+    installed = begun["c-m1-install"].shell_input
     assert installed.count(f"authority\n{own.certificate}") == 2
     assert site.root.certificate not in installed
     assert "c-peer-authority-g2-certificate" not in begun

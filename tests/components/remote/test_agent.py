@@ -12,7 +12,7 @@ def test_a_missing_agent_is_named_with_a_fix(tmp_path: Path) -> None:
     with socket.socket(socket.AF_UNIX) as agent:
         agent.bind(str(path))
         assert "(Connection refused)" in agent_problem(str(path))
-        assert "run in this shell:\n  unset SSH_AUTH_SOCK\n" in agent_problem(str(path))
+        assert "Run in this shell:\n  unset SSH_AUTH_SOCK\n" in agent_problem(str(path))
         agent.listen()
         assert agent_problem(str(path)) == ""
 

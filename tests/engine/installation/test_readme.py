@@ -135,10 +135,8 @@ def test_a_project_survives_the_loss_of_its_stack_file_its_backend_and_its_insta
     reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; pulumi preview", code=1)
     reader.run(f"{IN_PROJECT}pulumi config refresh --force; {unchanged}")
     refusal = reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; {UP} | cat; true")
-    assert "etcd-cluster:KEY': ssh.private_key" in one_line(refusal), refusal
     [commands] = printed_blocks(refusal, "pulumi config set --")
-    secret = "pulumi config set --secret --path etcd-cluster:ssh.private_key <~/.ssh/id_ed25519"
-    reader.run(f"{IN_PROJECT}{commands}\n{secret}\n{unchanged}")
+    reader.run(f"{IN_PROJECT}{commands}\n{unchanged}")
 
     elsewhere = (
         f"{IN_PROJECT}mkdir ~/other; PULUMI_BACKEND_URL=file://$HOME/other etcd-cluster status --stack production"

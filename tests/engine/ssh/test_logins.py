@@ -134,10 +134,10 @@ def company_logins(user: Operator, machines: Machines) -> None:
 def test_each_login_works_from_init_to_destroy_with_a_changed_password(user: Operator, machines: Machines) -> None:
     company_logins(user, machines)
     user.succeed(f"{INIT} --sudo-password-file <(echo 0123) db-m1 db-m2 db-m3")
-    for name in ("config", "known_hosts", "lab", "gate"):  # the stack has all but the certificate
+    for name in ("config", "known_hosts"):  # the stack has the settings, and the paths of the keys
         (user.home / ".ssh" / name).unlink()
     m1, *_, m4 = machines.machines
-    host = {"address": m4["address"], "host_key": m4["host_key"], "user": "admin", "key": "db-m1"}
+    host = {"address": m4["address"], "host_key": m4["host_key"], "user": "admin", "identity_file": "~/.ssh/lab"}
     change_config(user, clients={"app": {"directory": "/etc/app", "hosts": {"m4": host | {"proxy_command": PROXY}}}})
     require_password(machines, "of-the-client", "m4")
     store_password(user, "of-the-client", "sudo_passwords.m4")

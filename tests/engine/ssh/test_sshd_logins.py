@@ -13,7 +13,7 @@ import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
 from etcd_cluster.project.init import survey
-from etcd_cluster.project.init.identities import candidate_keys
+from etcd_cluster.project.init.identities import OWN_KEYS, candidate_keys
 from etcd_cluster.ssh import connections, script
 from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.ssh.script import Script
@@ -214,7 +214,8 @@ def test_a_script_that_dies_is_not_an_unreachable_host(server: Server, tmp_path,
 
 def surveyed(server: Server, ssh_folder: Path, config: str, known: str = f"* {public(HOST)}") -> survey.Survey:
     """What `init` finds for the host db."""
-    USER.write_private_key(ssh_folder / "id_ed25519")
+    if not (ssh_folder / "id_ed25519").exists():
+        USER.write_private_key(ssh_folder / "id_ed25519")
     (ssh_folder / "config").write_text(f"Host db\n{config}\nHost *\nHostName {LOOPBACK}\nPort {server.port}\n")
     (ssh_folder / "known_hosts").write_text(f"{known}\n")
     hosts = survey.resolve_hosts(["db"])
@@ -241,8 +242,9 @@ def test_init_finds_the_key_of_each_hop_and_names_an_expired_certificate(server:
     config = "ProxyJump hop@a,free@b\nIdentityFile ~/.ssh/work\nHost a\nIdentityFile ~/.ssh/gate"
     certificate = certify(ssh_folder)
     keys = {hop.alias: key.name for hop, key in surveyed(server, ssh_folder, config).keys.items()}
-    assert keys == {"a": "~/.ssh/gate", "b": "~/.ssh/id_ed25519", "db": certificate}
+    assert keys == {"a": "~/.ssh/gate", "b": OWN_KEYS.name, "db": certificate}
     certify(ssh_folder, valid_after="-2h", valid_before="-1h")
+    OTHER.write_private_key(ssh_folder / "id_ed25519")  # root does not accept it
     with pytest.raises(OperationError, match=f"{certificate} has expired"):
         surveyed(server, ssh_folder, "IdentityFile ~/.ssh/work")
 
@@ -254,7 +256,7 @@ def test_init_uses_an_identity_agent_and_a_certificate_file(server: Server, ssh_
     assert key.identity_file == "~/.ssh/signed"
     with agent_with(ssh_folder, USER) as agent:
         [key] = surveyed(server, ssh_folder, f"IdentityAgent {agent}").keys.values()
-    assert key.name == "the SSH agent"
+    assert key == OWN_KEYS
 
 
 def test_init_asks_for_the_password_of_sudo_only_in_a_terminal(server: Server, ssh_folder: Path, monkeypatch) -> None:

@@ -13,10 +13,11 @@ import pytest
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError, StoppedError
 from etcd_cluster.project.init import host_keys
-from etcd_cluster.project.init.identities import candidate_keys
-from etcd_cluster.project.init.openssh import resolve_destination
+from etcd_cluster.project.init.identities import OWN_KEYS, candidate_keys
+from etcd_cluster.project.init.logins import key_choices
 from etcd_cluster.project.init.survey import Survey, resolve_hosts
 from etcd_cluster.ssh.library import asyncssh
+from etcd_cluster.ssh.openssh import resolve_destination
 from tests.helpers import fido
 
 ED25519, OTHER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
@@ -186,7 +187,7 @@ def test_all_hosts_that_cannot_be_used_are_named_at_once(serve: Serve) -> None:
 
 def test_a_refused_login_names_the_user_and_the_keys(serve: Serve) -> None:
     survey = trusting(f"ops@{serve(ED25519)}", yes=True)
-    with pytest.raises(OperationError, match=r"user ops .+ rejects(.|\n)+tried: ~/.ssh/id_ed25519"):
+    with pytest.raises(OperationError, match=r"user ops .+ rejects(.|\n)+tried: the SSH agent and the default key"):
         survey.describe_hosts(list(survey.trusted))
 
 
@@ -204,11 +205,30 @@ def test_a_fido_key_without_an_agent_is_named_with_the_command_that_loads_it(ssh
         candidate_keys(identity, resolve_hosts(["root@192.0.2.1"]))
 
 
-def test_a_fido_key_beside_another_key_is_not_tried_and_so_never_stored(ssh_folder: Path) -> None:
+def test_a_fido_key_beside_another_key_is_not_tried(ssh_folder: Path) -> None:
     (ssh_folder / "id_ed25519_sk").write_text(fido.private_key())
     (ssh_folder / "id_ed25519").write_bytes(OTHER.export_private_key())
     [keys] = candidate_keys(None, resolve_hosts(["root@192.0.2.1"])).values()
-    assert [key.name for key in keys] == ["~/.ssh/id_ed25519"]
+    assert keys == [OWN_KEYS]
+
+
+@pytest.mark.parametrize(
+    ("file", "identity", "written"),
+    [
+        ("id_ecdsa", None, {}),
+        ("work", None, {"identity_file": "~/.ssh/work"}),
+        ("other", "key", {"identity_file": "~/etcd/key"}),
+    ],
+)
+def test_a_stack_gets_at_most_the_path_of_a_key(ssh_folder: Path, serve: Serve, file, identity, written) -> None:
+    typed = serve(ED25519)
+    ECDSA.write_private_key(ssh_folder / file)
+    Path("key").write_bytes(ECDSA.export_private_key())
+    (ssh_folder / "config").write_text("IdentityFile ~/.ssh/work\nIdentityFile ~/.ssh/id_ecdsa\n")
+    [host] = resolve_hosts([typed])
+    survey = Survey(candidate_keys(identity, [host]), yes=True)
+    survey.trust_jumps([host])
+    assert key_choices(survey.keys, {}) == {host: written}
 
 
 @pytest.mark.parametrize("setting", ["UserKnownHostsFile", "GlobalKnownHostsFile"])

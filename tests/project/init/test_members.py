@@ -9,7 +9,7 @@ import pytest
 from etcd_cluster.advice.errors import InvalidInputError, RefusalError
 from etcd_cluster.project.init import addresses, members
 from etcd_cluster.project.init.members import SurveyedHost, SurveyedJump, parse_description
-from etcd_cluster.project.init.openssh import Destination
+from etcd_cluster.ssh.openssh import Destination
 from tests.cli.calls import options_of
 
 TWO_NETWORKS = ("eth1 10.1.0.{}/24", "eth0 10.0.0.{}/24")

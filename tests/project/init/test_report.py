@@ -8,7 +8,7 @@ import pytest
 from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.preflight.finding import Finding
 from etcd_cluster.project.init.folder import ProjectFolder
-from etcd_cluster.project.init.identities import AGENT
+from etcd_cluster.project.init.identities import OWN_KEYS
 from etcd_cluster.project.init.proposal import StackProposal
 from etcd_cluster.project.init.report import InitResult, result_json, result_text
 
@@ -20,7 +20,7 @@ RESULT = InitResult(
     proposal=StackProposal(
         config={"release": SOURCE | {"version": "3.6.18"}, "backup": {"store": "s3:https://s3/b", "restic": SOURCE}},
         hosts={},
-        keys=[AGENT],
+        keys=[OWN_KEYS],
         findings=[Finding(host=name, check="programs", level="error", found="no nft", fix=ADVICE) for name in "ab"],
     ),
     folder=ProjectFolder(

@@ -16,7 +16,6 @@ from etcd_cluster.project.init import software
 from etcd_cluster.project.init.backups import backup_keys, backup_store, sftp_host
 from etcd_cluster.project.init.checks import valid_spec
 from etcd_cluster.project.init.existing_stack import project_addresses
-from etcd_cluster.project.init.logins import with_secrets
 from etcd_cluster.project.init.members import Keys
 from etcd_cluster.project.init.proposal import StackProposal, require_sources
 from etcd_cluster.project.init.request import InitRequest
@@ -76,18 +75,17 @@ def propose_vm_stack(request: InitRequest, stack: str, uris: Sequence[str]) -> S
         config["open_firewall"] = True
     if _emulating(named):
         config |= FOR_EMULATION
-    valid_spec(with_secrets(config, routes.secrets))
+    valid_spec(config)
     config["image"], image_text = image.pin_image(request.image)
-    spec = valid_spec(with_secrets(config, routes.secrets))
+    spec = valid_spec(config)
     if (size := read_image(spec.vm_image, searches=False).root_disk) > spec.machine.root_disk:
         config["machine"] = config.get("machine", {}) | {"root_disk": f"{size}GiB"}
-        spec = valid_spec(with_secrets(config, routes.secrets))
+        spec = valid_spec(config)
     return StackProposal(
         config=config,
         hosts={},
         keys=routes.keys,
         findings=_preflight_findings(spec),
-        secrets=routes.secrets,
         vm_choices=[*_choices(spec, named), ("image", image_text)],
     )
 

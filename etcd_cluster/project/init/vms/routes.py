@@ -8,11 +8,11 @@ from etcd_cluster.hypervisors.virsh import remote_host
 from etcd_cluster.project.init import logins, members
 from etcd_cluster.project.init.identities import LoginKey, candidate_keys
 from etcd_cluster.project.init.members import Keys
-from etcd_cluster.project.init.openssh import Destination
 from etcd_cluster.project.init.request import InitRequest
 from etcd_cluster.project.init.survey import Survey
 from etcd_cluster.project.init.vms.hypervisors import NamedHypervisor
 from etcd_cluster.project.init.vms.uris import ssh_destination
+from etcd_cluster.ssh.openssh import Destination
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -22,7 +22,6 @@ class VmRoutes:
     jumps: Mapping[str, Keys]  # the key `jump`, by the name of the hypervisor
     ssh: Keys
     keys: Sequence[LoginKey]
-    secrets: logins.Secrets
     store_key: str  # the host key of the backup store; empty if it has none
 
 
@@ -41,8 +40,7 @@ def find_routes(
     if store:
         survey.trust_hosts([], store)
     used = {hop: survey.keys[hop] for jump in jumps.values() for hop in reversed(jump.hops)}
-    names = logins.key_names(used) if used else {}
-    choices = logins.key_choices(used, names)
+    choices = logins.key_choices(used, {})
     return VmRoutes(
         jumps={
             name: members.jump_keys(survey.describe_jumps(jump), choices)
@@ -50,7 +48,6 @@ def find_routes(
         },
         ssh=survey.agent_keys(used),
         keys=list(dict.fromkeys(used.values())),
-        secrets=logins.login_secrets(names, None, {}),
         store_key=survey.trusted[store] if store else "",
     )
 

@@ -8,7 +8,7 @@ from etcd_cluster.hypervisors.plugin import find_plugin, install_arguments, plug
 from etcd_cluster.hypervisors.plugin_checks import KNOWN_HOSTS_ERRORS, LOGIN_ERRORS, is_error_of
 from etcd_cluster.hypervisors.virsh import is_over_ssh
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.project.init.openssh import (
+from etcd_cluster.ssh.openssh import (
     Destination,
     read_known_keys,
     resolve_destination,

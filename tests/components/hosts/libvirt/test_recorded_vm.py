@@ -12,7 +12,7 @@ from etcd_cluster.hypervisors.work import VmWork
 from etcd_cluster.review.cautions import find_cautions
 from etcd_cluster.state.recorded import LOCAL_COMMAND
 from tests.components.hosts.libvirt.states import recorded_resources
-from tests.components.stacks import VIRTUAL, host_key, recorded_state, virtual
+from tests.components.stacks import STORED_KEY, VIRTUAL, host_key, recorded_state, virtual
 from tests.helpers.program import run
 
 HV = VIRTUAL["hypervisors"]["hv"]
@@ -84,7 +84,7 @@ def test_vms_take_the_jump_host_of_their_hypervisor_and_not_that_of_existing_hos
     members["m1"]["hypervisor"] = "other"
     del members["m1"]["mac"]
     hypervisors = {"hv": HV, "other": HV | {"jump": JUMP}}
-    ssh = {"jump": JUMP | {"address": "198.51.100.8"}}
+    ssh = STORED_KEY | {"jump": JUMP | {"address": "198.51.100.8"}}
     program = run(CONFIG | {"members": members, "hypervisors": hypervisors, "ssh": ssh})
     assert "198.51.100.9" in str(program["c-m1-install"].inputs["connection"])
     assert "198.51.100." not in str(program["c-m2-install"].inputs["connection"])

@@ -17,6 +17,7 @@ from etcd_cluster.local.packages import install_advice
 
 SSH_PORT = 22
 MOST_JUMPS = 8
+SECONDS = 30  # ssh runs the commands of `Match exec`
 DESTINATION = re.compile(
     r"(?:ssh://)?(?:(?P<user>[\w.][\w.@\\+-]*)@)?"
     r"(?:(?:\[(?P<bracketed>\w?[\w.:-]+)\]|(?P<name>\w[\w.+-]*))(?::(?P<port>[0-9]{1,5}))?"
@@ -81,7 +82,7 @@ def _resolve_chain(names: Sequence[str], jumps_left: int) -> Destination:
     As in ssh, only the first host uses its own ProxyJump or ProxyCommand.
     """
     *before, last = names
-    host, own_jumps = _resolve_hop(last)
+    host, own_jumps = resolve_hop(last)
     if not before and not own_jumps:
         return host
     if not jumps_left:
@@ -97,7 +98,7 @@ def with_tokens(text: str, tokens: Mapping[str, str]) -> str:
     return re.sub("%(.)", lambda token: tokens.get(token[1], token[0]), text)
 
 
-def _resolve_hop(typed: str) -> tuple[Destination, str]:
+def resolve_hop(typed: str) -> tuple[Destination, str]:
     """Return the destination without jump hosts, and its ProxyJump setting."""
     parts = DESTINATION.fullmatch(typed)
     if parts is None:
@@ -250,7 +251,12 @@ def _run_openssh(*argv: str) -> subprocess.CompletedProcess[str]:
             errors="surrogateescape",  # a path can be in any encoding
             stdin=subprocess.DEVNULL,
             start_new_session=True,
+            timeout=SECONDS,
         )
+    except subprocess.TimeoutExpired:
+        raise OperationError(
+            f"{argv[0]} did not finish within {SECONDS} s. Check `Match exec` in ~/.ssh/config."
+        ) from None
     except FileNotFoundError:
         raise OperationError(
             f"{argv[0]} is not on PATH.\n{sentence(install_advice(['ssh']))}"
