@@ -13,6 +13,7 @@ from pathlib import Path
 
 from etcd_cluster.common.decoding import read_user_text
 from etcd_cluster.ssh.library import asyncssh
+from etcd_cluster.ssh.openssh import short_path
 
 CERTIFICATE = "-cert.pub"
 FIDO = b"sk-"  # algorithm prefix of security keys, which can sign only through an agent
@@ -50,13 +51,14 @@ def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -
     """Return why the SSH identity file `name` or an offered certificate is unusable, or ""."""
     if name:
         path = _public_path(name)
-        if problem := _validity_problem(_read_certificate(path), name):
+        if problem := _validity_problem(_read_certificate(path), short_path(path)):
             return problem
         is_there = os.path.isfile(path)
-        if not is_there and not offered:  # with other keys, it may be a colleague's file
+        # A missing private key is normal: it belongs to a colleague.
+        if not is_there and (name.endswith(CERTIFICATE) or not offered):
             return (
-                f"this machine has no file {name}, and no other key. "
-                "Load your key into an SSH agent with ssh-add, or correct `identity_file`"
+                f"this machine has no file {name}. "
+                "Load your own key or certificate with ssh-add, or correct `identity_file`"
             )
         if is_there and not identity_keys(name, offered):
             return (
@@ -66,7 +68,7 @@ def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -
     for key in offered:
         with suppress(ValueError):
             line = key.algorithm + b" " + base64.b64encode(key.public_data)
-            if problem := _validity_problem(asyncssh.import_certificate(line), "in the SSH agent"):
+            if problem := _validity_problem(asyncssh.import_certificate(line), "of your key"):
                 return problem
     return ""
 
