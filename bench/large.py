@@ -110,7 +110,7 @@ def count_entries(machines: Machines, clients: int) -> UserFigures:
         f"client-{one}": {"access": {"write": [f"/{one}/{part}/" for part in range(PREFIXES)]}}
         for one in range(clients)
     }
-    config = machines.config("users", authentication=True, certificates={"clients": []})
+    config = machines.config("users", certificates={"clients": []})
     with stack_on(machines, "users", config, Stack.forget) as stack:
         stack.up()
         revision = auth_revision()

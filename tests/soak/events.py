@@ -16,7 +16,7 @@ from tests.soak.site import UP, Site
 VERSIONS = ("3.5.37", "3.6.18", "3.7.5")
 BACKUP = {"store": "/srv/shared/etcd", "restic": {"archive": ".cache/restic/restic.deb"}}
 CLIENTS = {"apiserver": {"access": "all"}, "calico": {"access": {"write": ["/calico/"]}}}
-# The client of the walk keeps its rights, but the tools of a stack without `authentication` get none.
+# The client of the walk and the tools keep their rights.
 SWITCH_AUTHENTICATION = """
 if etcdctl auth status | grep -q true; then exec etcdctl auth disable; fi
 for user in root admin; do etcdctl user add $user --no-password; etcdctl user grant-role $user root; done
@@ -245,7 +245,7 @@ def _renew_authorities(site: Site) -> str:
 
 def _change_authentication(site: Site) -> str:
     site.config.setdefault("clients", deepcopy(CLIENTS))
-    site.config["authentication"] = not site.config.get("authentication")
+    site.config["authentication"] = not site.config.get("authentication", True)
     return f"authentication is set to {site.config['authentication']}"
 
 

@@ -23,7 +23,7 @@ LENGTH = 6  # events, at least
 MEMBERS = 3
 MACHINES = 4
 WITH_BACKUP = 0.25  # of the clusters, from their start
-WITH_AUTHENTICATION = 0.4
+WITH_LIMITS = 0.4
 JOURNAL = "journalctl --unit etcd --lines 25 --output cat | cut -c1-400; ls -l /opt/etcd /opt/etcd/data"
 
 
@@ -44,17 +44,17 @@ def first_configuration(hosts: Hosts, random: Random) -> dict[str, Any]:
     return {
         **plain_configuration(hosts, random.choice(VERSIONS)),
         **({"backup": dict(BACKUP)} if random.random() < WITH_BACKUP else {}),
-        **({"authentication": True, "clients": deepcopy(CLIENTS)} if random.random() < WITH_AUTHENTICATION else {}),
+        **({"clients": deepcopy(CLIENTS)} if random.random() < WITH_LIMITS else {}),
     }
 
 
 def check_rights(site: Site) -> None:
     """FindingError unless calico can do exactly what the configuration says."""
-    if "calico" not in site.config.get("clients", {}) or "authentication" not in site.config:
+    if "calico" not in site.config.get("clients", {}):
         return
     [(verb, [prefix])] = site.config["clients"]["calico"]["access"].items()
     limited = "".join(verb[0] if one == prefix else "-" for one in access.PREFIXES)
-    wanted = limited if site.config["authentication"] else "www"
+    wanted = limited if site.config.get("authentication", True) else "www"
     url = f"https://{next(iter(site.members.values()))['address']}:2379"
     if (found := access.rights_of(site.local[0] / "calico", url)) != wanted:
         raise FindingError(f"law 2: status has succeeded, but calico has the rights {found}, not {wanted}")

@@ -135,6 +135,9 @@ def test_after_a_lost_state_a_new_stack_adopts_the_cluster_as_its_preview_says(
         new.secret("ssh.private_key", machines.key)
         [cluster_id] = set(re.findall(r"etcd-cluster:adopt (\w+)", new.run("preview").text))
         new.configure({"adopt": cluster_id})
+        refusal = new.run("preview").text
+        for key, value in re.findall(r"etcd-cluster:(authentication(?= true)|settings\.\S+) (\w+)", refusal):
+            new.set_key(key, value)
         assert f"They are now in .recovery/{new.name}/clients-" in new.up()
     assert listed(machines) == members
     subprocess.run(["./lab/run", *new.output("etcdctl").split(), "put", "new", "stack"], cwd=PROJECT, check=True)

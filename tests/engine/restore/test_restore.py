@@ -3,7 +3,6 @@
 import json
 import re
 import shutil
-import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -61,13 +60,6 @@ systemctl daemon-reload
 """
 STARTS_AGAIN = "rm /run/systemd/system/etcd.service.d/refuses.conf; systemctl daemon-reload"
 FILES = "cd /opt/etcd; readlink current proved; cat identity.json initial.yml firewall.nft cfg/etcd.yml; ls . data"
-ENABLE_AUTHENTICATION = """
-etcdctl user add root:password && etcdctl user grant-role root root
-etcdctl auth enable
-cd /opt/etcd/ssl
-/opt/etcd/current/bin/etcdctl --cacert client-ca.crt --cert tools.crt --key tools.key \
-  --endpoints https://127.0.0.1:2379 --user root:password snapshot save /srv/shared/auth.db
-"""
 # First ends the scripts of the killed run, which wait for the lock. Then what still waits for its condition.
 LET_GO = (
     f"kill -KILL $(find /proc/[0-9]*/fd -lname {LOCK} | cut -d/ -f3 | sort -u) 2>/dev/null; "
@@ -149,27 +141,6 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     on_all(machines, STARTS_AGAIN)
     stack.configure({"settings": {}})
     stack.up()
-
-
-@pytest.mark.soak
-def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores_it(
-    stack: Stack, machines: Machines
-) -> None:
-    machines.run("m1", "etcdctl put protected value")
-    machines.run("m1", ENABLE_AUTHENTICATION)
-    status = stack.attempt_operation("status")
-    assert status.returncode == 4
-    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in one_line(status.stdout)
-    machines.run("m1", "gzip /srv/shared/auth.db")
-    file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db.gz")
-
-    refused = stack.attempt_operation("restore", "--from", file, "--yes")
-    assert refused.returncode == 3
-    assert "admin, apiserver, m1-tools, m2-tools, m3-tools would get 'permission denied'" in refused.stderr
-    assert "What is lost" not in refused.stderr
-    restore(stack, "--from", file, "--disable-auth")
-    admin = [PROJECT / "lab/run", "sh", "-c", f"{stack.output('etcdctl')} get protected --print-value-only"]
-    assert subprocess.run(admin, cwd=PROJECT, capture_output=True, text=True).stdout == "value\n"
 
 
 @pytest.mark.soak
