@@ -79,7 +79,7 @@ def test_a_restore_deletes_the_users_that_only_the_snapshot_has() -> None:
     assert command(world, "backup").code == 0
     configure(world, authentication=True)
     assert (command(world, *UP).code, "stranger" in users_of(world).roles_of) == (0, True)
-    assert "contradicts `authentication: true`" in command(world, *RESTORE, "--disable-auth").message
+    assert "contradicts the configuration" in command(world, *RESTORE, "--disable-auth").message
     assert command(world, *RESTORE).code == 0
     assert users_of(world).passwords == {"root": "", "admin": "", "app": "", "other": "secret"}
 
