@@ -53,6 +53,10 @@ def test_members_do_not_restart_again_for_their_unit_or_their_settings() -> None
 def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
     recorded = same_scripts(json.loads(GOLDEN.read_text())[of])
     now = same_scripts(released(run(with_one_year(PROGRAMS[of]), PREVIOUS)))
+    if of != "VMs":  # without a stored key, `relay` uploads and installs. Neither type of resource has a `delete`
+        for name in [name for name in recorded if name.startswith("command:remote:")]:
+            before, relayed = recorded.pop(name), now[f"command:local:Command {name.split()[1]}"]
+            assert (relayed["parent"], relayed["triggers"][0]) == (before["parent"], before["triggers"][0])
     assert {name: now.get(name) for name in recorded} == recorded
 
 

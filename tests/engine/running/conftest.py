@@ -24,7 +24,8 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     first = stack.pulumi("preview")
     assert "running: no cluster yet" in first
     assert "plan: bootstrap a new cluster on m1, m2, m3" in first
-    assert "      then wait until m1, m2 and m3 are healthy\n\nResources:" in first
+    assert "      then wait until m1, m2 and m3 are healthy\n" in first
+    assert "      then turn authentication on\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
     assert "Check it: etcd-cluster status --stack running\n" in messages.partition("\nDiagnostics:")[2]
     assert "Check it: etcd-cluster status --stack running" in "".join(outputs.splitlines()[-11:])
