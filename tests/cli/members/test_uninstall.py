@@ -320,7 +320,7 @@ def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(caps
 
 
 def test_a_rejected_login_or_a_failed_script_is_an_error() -> None:
-    with pytest.raises(UnreachableError, match=r"Correct the user and ssh\.private_key in the configuration"):
+    with pytest.raises(UnreachableError, match=r"Correct the user and the SSH key in the configuration"):
         failing(UnreachableError("m1", "the host rejects the SSH user or key", refused=True))
     with pytest.raises(ScriptError):
         failing(ScriptError("m1", "uninstall", 75, "another run changes this host"))
