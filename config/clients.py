@@ -33,7 +33,8 @@ class ClientConfig(Strict):
     access: Annotated[ClientAccess | None, Effect.LIVE, EmptyIsNotUnset()] = Field(
         default=None,
         description="The permissions of the client: `all`, or prefixes to `read` and `write`. "
-        "If not set, it is `all` ([access.md](access.md)).",
+        "If not set, it is `all` ([access.md](access.md)). Taking away the permission to read "
+        "restarts the members.",
     )
     gateway: Annotated[bool, Effect.RESTART] = Field(
         default=False,

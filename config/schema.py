@@ -169,7 +169,7 @@ class Configuration(Strict):
         description="`true`: each client can use only the etcd keys that its `access` grants "
         "([access.md](access.md)). `false`: every client can use all keys. If not set, it "
         "is `true` in a new cluster. In an adopted cluster, or one created before version 0.11.0, "
-        "etcd's authentication stays as it is.",
+        "etcd's authentication stays as it is. Turning it on restarts the members.",
     )
     limits: Annotated[Limits, Effect.RUNS] = Field(
         default=Limits(), description="The timeouts of an operation."

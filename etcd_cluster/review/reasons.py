@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import Place
+from etcd_cluster.etcd.effects import Effect
 from etcd_cluster.plan import steps
 from etcd_cluster.plan.accounts.steps import AccountStep, ChangeUser
 from etcd_cluster.review.changes import Changes
@@ -76,13 +77,17 @@ def _cause_of_file_set(name: str, changes: Changes, desired: Desired) -> str:
     keys = changes.keys_below(*FILE_SET_KEYS, *own_keys) or changes.keys_below(("release",))
     keys = keys or [edit.key for edit in changes.edits if edit.is_below(GATEWAY)]
     before, after = changes.file_sets.get(name, {}), desired.target(name).file_set
+    is_new_version = changes.previous_version != VERSION
+    has_restart_key = any(Effect.RESTART in edit.marks(Effect) for edit in changes.edits)
+    if is_new_version and before.get("restart") != after.restart and not has_restart_key:
+        keys = []  # they change the file set, but do not explain the restart
     if keys:
         return _keys_text(keys)
     if not before or before == after.model_dump():
         return REPAIR
     if changes.rotation:
         return "the rotation"
-    if changes.previous_version != VERSION:
+    if is_new_version:
         return NEW_VERSION if changes.is_whole else f"{NEW_VERSION}, or a key that is not compared"
     if before.get("credentials") != after.credentials:
         return "certificates that are due for renewal"

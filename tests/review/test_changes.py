@@ -300,7 +300,11 @@ def test_each_step_has_its_reason() -> None:
     roll = Roll(members=("m1",), restarted=True)
     both = edited({"settings": {"quota": "4GiB"}, "client_networks": ["10.20.0.0/16"]})
     older = replace(same, file_sets={"m1": file_set | {"settings": "old"}}, previous_version="0.4.0")
+    renewal = edited({"certificates": {"leaf": {"validity": "400d"}}}).edits
+    new_unit = replace(older, edits=renewal, file_sets={"m1": file_set | {"restart": "old"}})
     for changes, step, reason in [
+        (new_unit, roll, "this version of the program"),
+        (replace(older, edits=renewal), roll, "certificates.leaf.validity"),
         (both, roll, "settings.quota"),
         (both, UpdateFirewall(members=("m1",), reason="other rules"), "client_networks"),
         (both, MoveLeader(members=("m1", "m2")), "the next step on m1"),

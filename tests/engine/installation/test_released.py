@@ -46,6 +46,7 @@ def upgrade(stack: Stack, machines: Machines, *names: str) -> None:
     stack.operation("status")
     preview = stack.pulumi("preview")
     assert sorted(re.findall(r"restart (m\d)", preview)) == sorted(names)
+    assert "restart m1 (because of this version of the program" in preview
     replaced = re.findall(r"^ (?:\+-|-\+|- ) +\S+ (\S+) (?:replace|delete)", preview, re.MULTILINE)
     assert [name for name in replaced if not name.endswith("-certificate")] == []
     with writing_to({name: urls(machines)[name] for name in names}, copy) as writer:
