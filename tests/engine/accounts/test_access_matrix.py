@@ -81,7 +81,7 @@ def test_a_stack_of_the_third_release_is_told_of_its_open_gateway_and_repaired(
     status = stack.attempt_operation("status", "--json")
     assert (status.returncode, json.loads(status.stdout)["authentication"]["open_users"]) == (4, ["admin", "m2"])
     printed = stack.up()
-    assert (printed.count("s  restart admin"), printed.count("s  restart m2")) == (2, 1)  # once for watches
+    assert [name for name in ("admin", "m2") if f"restart {name} (to close open watches)" not in printed] == []
     assert_only_their_rights(stack, machines)
     assert by_grpc(viewer, access.urls(machines)["m2"], ("calico", "theirs")) == NOTHING
     stack.operation("status")
