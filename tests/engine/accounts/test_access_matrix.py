@@ -9,6 +9,7 @@ import pytest
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers import access
+from tests.engine.helpers.adoption_clusters import DEFAULTS_OF_LOST_STACK
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.rights import BY_PASSWORD, NOTHING, assert_only_their_rights, by_gateway, by_grpc
 from tests.engine.helpers.stack import PROJECT, Stack
@@ -48,7 +49,7 @@ def test_no_client_gets_more_than_its_rights_after_a_creation_an_adoption_and_a_
     assert "remove the password of calico" in shown
     lost.operation("backup")
 
-    new = Stack("matrix-new", tmp_path, config | {"adopt": lost.output("cluster_id")})
+    new = Stack("matrix-new", tmp_path, config | DEFAULTS_OF_LOST_STACK | {"adopt": lost.output("cluster_id")})
     new.secret("ssh.private_key", machines.key)
     for client in BY_PASSWORD:
         new.secret(f"clients.{client}.password", (access.files_of(lost, client) / "password").read_text())

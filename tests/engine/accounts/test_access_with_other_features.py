@@ -19,6 +19,7 @@ from tests.engine.helpers.members import processes, voters
 from tests.engine.helpers.releases import FIRST, LAST, release
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.stack import PROJECT, Stack, kill_tree, kill_up_at
+from tests.helpers.released import V0_10_0, checkout
 from tests.helpers.wrapping import one_line
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
@@ -34,11 +35,17 @@ SNAPSHOT_AS_ROOT = """cd /opt/etcd/ssl; /opt/etcd/current/bin/etcdctl --cacert c
 
 
 @contextmanager
-def cluster(name: str, folder: Path, **config: Any) -> Iterator[tuple[Stack, Machines]]:
+def cluster(name: str, folder: Path, *, is_old: bool = False, **config: Any) -> Iterator[tuple[Stack, Machines]]:
+    """An old cluster was created by 0.10.0, so it has no users, and nothing manages them."""
     lab("restic")
     with made(name) as machines:
         stack = Stack(f"access-{name}", folder, machines.config("test", **config))
         stack.secret("ssh.private_key", machines.key)
+        if is_old:
+            (folder / "released").mkdir()
+            stack.program = checkout(folder / "released", V0_10_0)
+            stack.up()
+            stack.program = PROJECT
         stack.up()
         yield stack, machines
         stack.forget()
@@ -54,7 +61,8 @@ def rebuild(stack: Stack, machines: Machines, name: str) -> None:
 @pytest.mark.parametrize("version", [FIRST, LAST])
 def test_each_client_has_its_prefix_with_the_other_minor_versions(version: str, tmp_path: Path) -> None:
     lab("release", version)
-    with cluster("minors", tmp_path, release=release(version), clients=CLIENTS, backup=BACKUP) as (stack, machines):
+    config = {"release": release(version), "clients": CLIENTS, "backup": BACKUP, "authentication": False}
+    with cluster("minors", tmp_path, **config) as (stack, machines):
         access.turn_on_change_and_turn_off(stack, machines)
         stack.configure(ON)
         stack.up()
@@ -107,7 +115,7 @@ def test_maintenance_timers_a_rotation_and_destroy_work_with_it(tmp_path: Path) 
 
 
 def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_configured_rights(tmp_path: Path) -> None:
-    with cluster("byhand", tmp_path) as (stack, machines):
+    with cluster("byhand", tmp_path, is_old=True) as (stack, machines):
         machines.run("m1", ENABLE_BY_HAND)
         assert "etcd-cluster:authentication false" in one_line(stack.attempt_operation("status").stdout)
         stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
@@ -135,13 +143,13 @@ def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_config
         stack.up()
         running = processes(machines, *NAMES)
         stack.pulumi("config", "rm", "etcd-cluster:authentication")
-        assert "so authentication stays on" in stack.up()
+        stack.up()
         assert (rights(stack, machines), processes(machines, *NAMES)) == (RIGHTS, running)
-        assert "the configuration has no key" in stack.operation("status").stdout
+        stack.operation("status")
 
 
 def test_a_foreign_snapshot_is_restored_also_after_an_abort_and_without_a_lost_host(tmp_path: Path) -> None:
-    with cluster("foreign", tmp_path) as (stack, machines):
+    with cluster("foreign", tmp_path, is_old=True) as (stack, machines):
         machines.run("m1", f"{ENABLE_BY_HAND}{SNAPSHOT_AS_ROOT}")
         snapshot = str(former.shared_folder(machines) / "foreign.db")
         stack.configure(ON)
@@ -172,7 +180,8 @@ def test_a_foreign_snapshot_is_restored_also_after_an_abort_and_without_a_lost_h
 
 def test_a_new_stack_adopts_it_with_the_password_that_the_client_has(tmp_path: Path) -> None:
     with cluster("lost", tmp_path, **ON) as (lost, machines):
-        new = Stack("access-found", tmp_path, machines.config("test", adopt=lost.output("cluster_id"), **ON))
+        config = ON | former.DEFAULTS_OF_LOST_STACK | {"adopt": lost.output("cluster_id")}
+        new = Stack("access-found", tmp_path, machines.config("test", **config))
         new.secret("ssh.private_key", machines.key)
         assert "Set clients.patroni.password to the current password" in new.failed_up()
         new.secret("clients.patroni.password", (access.files_of(lost, "patroni") / "password").read_text())

@@ -15,15 +15,13 @@ import yaml
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.members import processes
-from tests.engine.helpers.restores import lose_and_restore_everything, on_all
+from tests.engine.helpers.restores import RUN_TIMER, lose_and_restore_everything, on_all
 from tests.engine.helpers.sftp_store import CREATE_USER, STORE
 from tests.engine.helpers.stack import PROJECT, Stack
 from tests.engine.helpers.writes import writing
 from tests.helpers.wrapping import one_line
 
 MEMBERS = ("m1", "m2", "m3")
-# `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
-RUN_TIMER = "systemctl restart etcd-backup; while systemctl is-active --quiet etcd-backup; do sleep 0.2; done"
 UNITS = "/etc/systemd/system"
 PLACES = f"/opt/etcd/backup* {UNITS}/{{,timers.target.wants/}}etcd-{{backup,drill}}*"
 

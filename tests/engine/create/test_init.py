@@ -124,7 +124,7 @@ def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: 
     user.succeed(UP)
     assert healthy_members(user) == endpoints(machines)
 
-    lines = user.succeed(f"etcd-cluster init --yes --add {fourth} 2>/dev/null")  # with the key of the stack
+    lines = user.succeed(f"etcd-cluster init --yes --add {fourth} 2>/dev/null")  # with the identity_file of the stack
     added = machines.machines[3]
     assert yaml.safe_load(lines) == {"m4": {"kind": "ssh", "address": added["address"], "host_key": added["host_key"]}}
     assert "is the host of the member m1" in user.run(f"etcd-cluster init --yes --add {hosts[0]}").text
@@ -155,7 +155,8 @@ def create_from_aliases_behind_a_jump_host(user: User, machines: Machines, mirro
     backup = f"--backup /srv/shared/backups --restic {restic}"
     options = f"{backup} --open-firewall --sudo-password-file <(echo of-ubuntu)"
     user.succeed(f"etcd-cluster init --stack {user.stack} --release {mirror} {options} db-m1 db-m2 db-m3")
-    assert user.config("ssh")["jump"] == {"address": jump["address"], "user": "admin", "host_key": jump["host_key"]}
+    login = {"user": "admin", "identity_file": "~/.ssh/lab"}
+    assert user.config("ssh")["jump"] == {"address": jump["address"], "host_key": jump["host_key"], **login}
     assert user.config("release")["delivery"] == "push"
 
     user.succeed(UP)

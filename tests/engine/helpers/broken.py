@@ -78,7 +78,7 @@ class Breakable:
         write = f"mkdir -p {DROP_INS} && printf '{text}' >{DROP_INS}/fault.conf" if text else f"rm -r {DROP_INS}"
         self.machines.run(name, f"{write} && systemctl daemon-reload")
 
-    def start(self, desired: DesiredState) -> "subprocess.Popen[str]":
+    def start(self, desired: DesiredState) -> subprocess.Popen[str]:
         """Starts the rollout of this desired state."""
         process = start_program("converge", stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert process.stdin is not None
@@ -87,7 +87,7 @@ class Breakable:
         process.stdin = None
         return process
 
-    def first_restarted(self, run: "subprocess.Popen[str]") -> str:
+    def first_restarted(self, run: subprocess.Popen[str]) -> str:
         """Waits until a running rollout has restarted its first member, and returns the name of this member."""
         before = self.starts()
         assert run.stdout is not None

@@ -9,7 +9,7 @@ VERBS = "add|archive|bootstrap|move|promote|remove|restart|start|stop|switch|upd
 STEP = re.compile(rf"\d\.\ds  ((?:{VERBS}) .+?)(?: \(|$)")  # a step in the output of a run
 
 
-def start_until_new_step(stack: Stack, done: list[str]) -> "tuple[subprocess.Popen[str], str | None, str]":
+def start_until_new_step(stack: Stack, done: list[str]) -> tuple[subprocess.Popen[str], str | None, str]:
     """Starts `pulumi up` and waits for a step that is not in `done`. Returns the process, this step and the output.
 
     If there is no such step, the run has ended, and the step is None.

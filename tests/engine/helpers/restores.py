@@ -15,6 +15,10 @@ from tests.engine.helpers.stack import PROJECT, Stack, kill_tree
 
 MEMBERS = ("m1", "m2", "m3")
 LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
+# `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
+# The lock lets a running backup finish. One that is stopped before it was read back is made again.
+RUN_TIMER = """flock /run/etcd-maintenance.lock systemctl restart etcd-backup
+while systemctl is-active --quiet etcd-backup; do sleep 0.2; done"""
 # A command in the advice of this program.
 RESTORE_COMMAND = re.compile(r"^ *(etcd-cluster restore .+?) *$", re.MULTILINE)
 WRITE = "i=0; while {etcdctl} --write-out=json put {name}/$i x; do i=$((i + 1)); sleep 0.3; done"

@@ -38,7 +38,7 @@ class Report:
 class Writer:
     """A running writer. `finish` stops it."""
 
-    process: "subprocess.Popen[str]"
+    process: subprocess.Popen[str]
     _report: Report | None = field(default=None)
 
     def finish(self) -> Report:

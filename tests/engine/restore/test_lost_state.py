@@ -8,6 +8,7 @@ import pytest
 
 from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.members import named, set_members, voters
+from tests.engine.helpers.restores import RUN_TIMER
 from tests.engine.helpers.stack import PROJECT, Stack
 
 NAME = "lost-state"
@@ -74,9 +75,7 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and
     assert password in (PROJECT / ".recovery" / NAME / "recovery.md").read_text()
     assert password not in new.pulumi("stack", "export") + new.file.read_text()
     for name in ("m1", "m2", "m3"):  # the empty cluster must not make the newest backup
-        machines.run(
-            name, "systemctl restart etcd-backup; while systemctl is-active -q etcd-backup; do sleep 0.2; done"
-        )
+        machines.run(name, RUN_TIMER)
     new.operation("restore", "--from", "latest", "--yes")
     read = [PROJECT / "lab/run", *new.output("etcdctl").split(), "get", "written", "--print-value-only"]
     assert subprocess.run(read, cwd=PROJECT, capture_output=True, text=True).stdout == "by-the-lost-stack\n"

@@ -58,11 +58,9 @@ def test_every_etcdctl_speaks_api_v3_without_a_warning(cluster: Stack, tmp_path:
     assert done.stdout == "1\n", done.stderr
 
 
-def test_the_printed_fix_brings_back_a_missing_admin_key(cluster: Stack) -> None:
-    (PROJECT / ".clients" / cluster.name / "admin/client.key").unlink()
-    failed = cluster.attempt_operation("etcdctl", "get", "a")
-    assert failed.returncode == 1
-    assert "admin/client.key is missing" in failed.stderr
-    assert "run 'pulumi up --stack " in failed.stderr
-    cluster.up()
+def test_a_missing_admin_key_comes_back_from_the_state(cluster: Stack) -> None:
+    key = PROJECT / ".clients" / cluster.name / "admin/client.key"
+    content = key.read_text()
+    key.unlink()
     cluster.operation("etcdctl", "get", "a")
+    assert (key.read_text(), key.stat().st_mode & 0o777) == (content, 0o600)

@@ -46,7 +46,7 @@ class Operator:
             machines.run(host["name"], f"echo '{key.export_public_key().decode()}' >>/root/.ssh/authorized_keys")
         return (self.home / file).read_text()
 
-    def clone(self, other: "Operator") -> None:
+    def clone(self, other: Operator) -> None:
         other.succeed("git init -q && git add . && git -c user.name=a -c user.email=a@example.org commit -qm a")
         self.succeed(f"git clone -q {other.home}/etcd . && cp -a {other.home}/etcd/.venv .")
         self.succeed("pulumi stack select own-keys")
