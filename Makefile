@@ -10,8 +10,7 @@ BIN := .venv/bin
 # Some tests run make, which must not get the options of this one.
 PYTEST := MAKEFLAGS= $(BIN)/pytest
 ENGINE_TESTS := $(PYTEST) -n 3 --dist loadfile --no-loadscope-reorder
-# Debian's Python is an optimised build. One from pyenv needs a quarter more CPU time for this program.
-PYTHON ?= $(shell /usr/bin/python3.11 -c 'import ensurepip' 2>/dev/null && echo /usr/bin/python3.11 || echo python3)
+PYTHON ?= python3
 # Otherwise, every worker of the tests, and every command that they start, compiles the program again.
 unexport PYTHONDONTWRITEBYTECODE
 # Found without git, which knows nothing of an unpacked archive.
@@ -134,7 +133,7 @@ ONLY ?= dev hosts roll large restore keys members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks; restore includes leases
 	code=0; for name in $(patsubst restore,restore leases,$(ONLY)); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 
-LOCK := $(BIN)/uv pip compile -q --upgrade --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml
+LOCK := $(BIN)/uv pip compile -q --upgrade --generate-hashes --no-annotate --python-version 3.15 --custom-compile-command 'make lock' pyproject.toml
 lock: venv ## write requirements*.txt: the newest versions that pyproject.toml allows, and the oldest
 	$(LOCK) -o requirements.txt
 	$(LOCK) --extra dev -o requirements-dev.txt

@@ -18,7 +18,7 @@ def untracked_files() -> list[str]:
     argv = ["git", "ls-files", "-z", "--others", "docs", "etcd_cluster", *LINKS]
     try:
         return subprocess.check_output(argv, text=True).split("\0")[:-1]
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return []
 
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from bench.keep import store_figures
 from tests.engine.conftest import PULUMI_LOGS, VERSION, Machines, lab
@@ -20,10 +20,9 @@ if TYPE_CHECKING:
 
 SIZES = tuple(map(int, os.environ.get("BENCH_SIZES", "3 5 7 9").split()))
 ROUNDS = 3
-Figures = TypeVar("Figures", bound="DataclassInstance")
 
 
-def run_benchmark(
+def run_benchmark[Figures: "DataclassInstance"](
     name: str,
     about: str | None,
     measure: Callable[[], Sequence[Figures]],

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
 
-def store_figures(figures: Sequence["DataclassInstance"], path: Path) -> None:
+def store_figures(figures: Sequence[DataclassInstance], path: Path) -> None:
     """Writes the figures and the current time as JSON, and prints the path."""
     result = {
         "at": datetime.now(UTC).isoformat(timespec="seconds"),

@@ -61,7 +61,7 @@ class Cluster(Component, ClusterOutputs):
         parts = self._create(resource_name, late, state, opts or pulumi.ResourceOptions())
         self._set_outputs(late, parts, state)
 
-    def client_for_both(self, client: str, other: "Cluster") -> pulumi.Output[dict[str, str]]:
+    def client_for_both(self, client: str, other: Cluster) -> pulumi.Output[dict[str, str]]:
         """Return the `ca_certificate`, `certificate` and `key` that let a client use `other` too.
 
         An API server uses one set of files for all its etcd clusters, even with

@@ -147,13 +147,13 @@ class Certificates(Strict):
         examples=[{"apiserver": "2027-12-23"}],
     )
 
-    def with_leaf_validity(self) -> "Certificates":
+    def with_leaf_validity(self) -> Certificates:
         """Return a copy in which certificates last as long as the CAs, unless configured."""
         if "validity" in self.leaf.model_fields_set:
             return self
         return copy_with(self, leaf=copy_with(self.leaf, validity=self.authority.validity))
 
-    def with_clients(self, names: Iterable[str]) -> "Certificates":
+    def with_clients(self, names: Iterable[str]) -> Certificates:
         """Return a copy whose `clients` also contains these names."""
         clients = tuple(dict.fromkeys((*self.clients, *names)))
         return copy_with(self, clients=clients)

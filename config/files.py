@@ -56,7 +56,7 @@ class LocalFiles:
         """Return the content of a file, or an empty string if it cannot be read."""
         try:
             return read_user_text(Path(path))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return ""
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:

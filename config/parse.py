@@ -111,7 +111,7 @@ def decode_value(text: str) -> object:
     """Decode a configuration value as JSON, or return it unchanged if it is not JSON."""
     try:
         return json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
 
 

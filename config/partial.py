@@ -3,7 +3,7 @@
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeGuard, TypeVar
+from typing import Any, TypeGuard
 
 from pydantic import BaseModel, ValidationError, create_model
 
@@ -16,8 +16,6 @@ from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.schema import Configuration, PortsConfig
 from etcd_cluster.etcd.settings import Settings
-
-M = TypeVar("M", bound=BaseModel)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,7 +61,7 @@ class Draft:
         return {name: one for name, one in self.members.items() if isinstance(one, SshMember)}
 
 
-def has_valid(part: M | None, *keys: str) -> TypeGuard[M]:
+def has_valid[M: BaseModel](part: M | None, *keys: str) -> TypeGuard[M]:
     """Return whether a section or entry of a draft exists, and none of these keys is invalid.
 
     A rule calls this for every key before it reads the value, and skips its check otherwise. The
@@ -75,7 +73,7 @@ def has_valid(part: M | None, *keys: str) -> TypeGuard[M]:
     return invalid_keys.isdisjoint(keys)
 
 
-def valid_entries(entries: Mapping[str, M], *keys: str) -> dict[str, M]:
+def valid_entries[M: BaseModel](entries: Mapping[str, M], *keys: str) -> dict[str, M]:
     """Return the members, hypervisors or clients in which none of these keys is invalid."""
     return {name: entry for name, entry in entries.items() if has_valid(entry, *keys)}
 
@@ -123,7 +121,7 @@ def _entries(raw: object) -> Mapping[str, object]:
     return {str(name): value for name, value in raw.items()}
 
 
-def _parse_entries(
+def _parse_entries[M: BaseModel](
     raw: Mapping[str, object], parse_entry: Callable[[object], M | None]
 ) -> Mapping[str, M]:
     entries = {}
@@ -152,14 +150,14 @@ def _parse_client(raw: object) -> ClientConfig | None:
     return _partial_model(raw, ClientConfig)
 
 
-def _parse_part(raw: Mapping[str, object], key: str, model: type[M]) -> M | None:
+def _parse_part[M: BaseModel](raw: Mapping[str, object], key: str, model: type[M]) -> M | None:
     if key in raw:
         return _partial_model(raw[key], model)
     default = Configuration.model_fields[key].get_default()
     return default if isinstance(default, model) else None
 
 
-def _partial_model(raw: object, model: type[M]) -> M | None:
+def _partial_model[M: BaseModel](raw: object, model: type[M]) -> M | None:
     """Parse a model, omitting its invalid attributes. Return None if `raw` is not a mapping."""
     if not isinstance(raw, Mapping):
         return None

@@ -27,7 +27,7 @@ class Hop:
     user: str
     host_key: str
     private_key: SecretStr | None
-    jump: "Hop | None"
+    jump: Hop | None
     key_name: str | None
     identity_file: str | None
     agent: str | None
@@ -37,19 +37,19 @@ class Hop:
     password_name: str | None = None
 
     @property
-    def key_place(self) -> "Place":
+    def key_place(self) -> Place:
         """The configuration key path that `private_key` comes from."""
         return ("ssh", "private_keys", self.key_name) if self.key_name else ("ssh", "private_key")
 
     @property
-    def password_place(self) -> "Place":
+    def password_place(self) -> Place:
         """The configuration key path that `sudo_password` comes from."""
         if self.password_name:
             return ("ssh", "sudo_passwords", self.password_name)
         return ("ssh", "sudo_password")
 
 
-def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str) -> Hop:
+def host_route(ssh: Ssh, name: str, host: SshMember | ClientHostConfig, address: str) -> Hop:
     """Return the SSH connection to the named host, including its jump hosts."""
     route = ssh.route_of(host)
     return replace(
@@ -61,7 +61,7 @@ def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", addr
     )
 
 
-def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
+def jump_route(ssh: Ssh, jump: Jump | None) -> Hop | None:
     """Return the SSH connection to `jump` through the jump hosts before it. None stays None."""
     route = None
     for hop in jump.hops if jump else ():
@@ -72,7 +72,7 @@ def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
 
 
 def _hop(
-    ssh: "Ssh", hop: "SshMember | ClientHostConfig | JumpHop", address: str, jump: Hop | None
+    ssh: Ssh, hop: SshMember | ClientHostConfig | JumpHop, address: str, jump: Hop | None
 ) -> Hop:
     return Hop(
         address=address,

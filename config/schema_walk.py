@@ -2,15 +2,13 @@
 
 import types
 from collections.abc import Sequence
-from typing import Annotated, Literal, NamedTuple, TypeGuard, TypeVar, Union, get_args, get_origin
+from typing import Annotated, Literal, NamedTuple, TypeGuard, Union, get_args, get_origin
 
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from etcd_cluster.common.config_model import Kind
 from etcd_cluster.config.namespace import Place
-
-Mark = TypeVar("Mark")
 
 
 class Location(NamedTuple):
@@ -133,12 +131,12 @@ def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, 
     return None, None
 
 
-def marks_of(field: FieldInfo, kind: type[Mark]) -> list[Mark]:
+def marks_of[Mark](field: FieldInfo, kind: type[Mark]) -> list[Mark]:
     """Return the field's `Annotated` metadata entries that are instances of `kind`."""
     return [entry for entry in field.metadata if isinstance(entry, kind)]
 
 
-def marks_at(annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
+def marks_at[Mark](annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
     """Return the `Annotated` metadata of type `kind` on the key at `place` and on its parents.
 
     `annotation` is the schema's root. All variants of a tagged union are searched.

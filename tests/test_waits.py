@@ -23,7 +23,6 @@ WITHOUT_OWN_TIMEOUT = {
     "etcd_cluster/project/init/contact.py: log_in": "each attempt to connect has a timeout",
     "etcd_cluster/project/init/contact.py: _certified_key": "`_connection_options` has the timeout",
     "etcd_cluster/ssh/auth.py: agent_keys": "a local socket, and `_agent_keys` has a timeout",
-    "etcd_cluster/workflows/restore/packings.py: _open_zstd": "it only reads a local file",
     "etcd_cluster/workflows/etcdctl/binary.py: _output_of": LOCAL,
     "etcd_cluster/workflows/etcdctl/binary.py: _require_runnable": LOCAL,
     "etcd_cluster/project/init/installation.py: has_package": LOCAL,

@@ -8,10 +8,6 @@ permissions:
   contents: read
 jobs:
   test:
-    strategy:
-      fail-fast: false
-      matrix:
-        python: ["3.11", "3.15"] # the oldest that is supported, and the newest
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -20,9 +16,9 @@ jobs:
           fetch-depth: 0 # tests run earlier releases, from the history
       - uses: actions/setup-python@v6
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.15"
       - name: Run the tests without machines, as root so that none is skipped
-        run: sudo env "PATH=$PATH" CI=true make test PYTHON=python${{ matrix.python }}
+        run: sudo env "PATH=$PATH" CI=true make test
   docs:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -32,7 +28,7 @@ jobs:
         with:
           python-version: "3.15"
       - name: Build the manual as a site
-        run: make docs PYTHON=python3.15
+        run: make docs
       - uses: actions/upload-artifact@v6
         with:
           name: manual
@@ -51,10 +47,10 @@ jobs:
           fetch-depth: 0 # tests run earlier releases, from the history
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false # the tests run as root, with another cache
       - uses: mamba-org/setup-micromamba@v3 # for Kubernetes, and the old programs of a stand-in
       - name: Remove the Pulumi of the image, which can be older than the tests need

@@ -81,7 +81,7 @@ class MemberInput(InputRecord):
     names: Sequence[str] | None = None
     endpoint_name: str | None = None
 
-    def without_identity(self) -> "MemberInput":
+    def without_identity(self) -> MemberInput:
         """Return a copy without the ID of the host's machine, so a command need not wait for it."""
         return replace(self, host_identity="")
 
@@ -193,7 +193,7 @@ class DesiredInput(InputRecord):
     stamps: pulumi.Input[str] | None = None
     recovery_page: pulumi.Input[str] | None = None
 
-    def with_client_hosts(self, hosts: ClientHostsInput | None) -> "DesiredInput":
+    def with_client_hosts(self, hosts: ClientHostsInput | None) -> DesiredInput:
         """Return a copy with the clients that get files over SSH, or `self` for None."""
         if hosts is None:
             return self

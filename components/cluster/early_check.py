@@ -141,7 +141,7 @@ class ExpectedRun:
         return passwords_from_keys(self.late, self.pki.key)
 
     @cached_property
-    def _vms(self) -> dict[str, "RecordedVm"]:
+    def _vms(self) -> dict[str, RecordedVm]:
         spec = self.late.spec
         if not spec.vm_members:
             return {}

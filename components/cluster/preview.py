@@ -63,13 +63,13 @@ class ClusterCheck:
         self.has_changed_membership = False  # then this run also changes the input of the rollout
         self.has_rolled_out = False
 
-    async def result(self) -> "ProbeResult | None":
+    async def result(self) -> ProbeResult | None:
         """Return what the hosts report, or None if no host exists yet or none was checked."""
         if self._result is None:
             self._result = asyncio.ensure_future(self._probe_existing_hosts())
         return await self._result
 
-    async def _probe_existing_hosts(self) -> "ProbeResult | None":
+    async def _probe_existing_hosts(self) -> ProbeResult | None:
         resolved, existing, recreated = await _resolve_hosts(self._desired, self._recorded)
         if not existing:
             self._future_hosts = sorted(recreated)

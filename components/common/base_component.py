@@ -3,11 +3,9 @@
 import asyncio
 from collections.abc import Coroutine, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, TypeVar
+from typing import Any
 
 import pulumi
-
-Result = TypeVar("Result")
 
 
 class Component(pulumi.ComponentResource):
@@ -72,7 +70,7 @@ def _with_results(value: object, results: Iterator[object]) -> object:
     return value
 
 
-def run_in_thread(work: Coroutine[Any, Any, Result]) -> Result:
+def run_in_thread[Result](work: Coroutine[Any, Any, Result]) -> Result:
     """Run a coroutine in a new thread and block until it returns its result.
 
     Use this for values that are needed before any resource is registered. The program's own thread

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from inspect import isawaitable
-from typing import Any, TypeVar
+from typing import Any
 
 import pulumi
 
@@ -16,7 +16,6 @@ from etcd_cluster.config.load import READ_PLAIN
 from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
 
-Value = TypeVar("Value")
 Known = dict[Place, object]
 
 # This Output is awaited separately: it waits for its machine, and machines are replaced in turn.
@@ -34,13 +33,15 @@ class LateSpec:
     title: str = ""  # names the source of the arguments in error messages
     arguments: Mapping[str, Any] = field(default_factory=dict)
     outputs: Mapping[Place, pulumi.Output[Any]] = field(default_factory=dict)
-    _checked: "asyncio.Future[tuple[Known, ClusterSpec]] | None" = None
+    _checked: asyncio.Future[tuple[Known, ClusterSpec]] | None = None
 
     def is_late(self, *prefixes: Place) -> bool:
         """Return whether a Pulumi Output is at or below one of the given configuration paths."""
         return bool(self._outputs_below(prefixes))
 
-    def value(self, read: Callable[[ClusterSpec], Value], *prefixes: Place) -> pulumi.Output[Value]:
+    def value[Value](
+        self, read: Callable[[ClusterSpec], Value], *prefixes: Place
+    ) -> pulumi.Output[Value]:
         """Return `read(spec)` once the Outputs under the given paths are resolved and validated.
 
         CRITICAL: pass only the configuration paths that `read` needs. The result depends on every
@@ -64,7 +65,7 @@ class LateSpec:
         has_secret = any(map(late.is_secret_place, outputs))
         return pulumi.Output.secret(result) if has_secret else result
 
-    def with_addresses(self, read: Callable[[ClusterSpec], Value]) -> pulumi.Output[Value]:
+    def with_addresses[Value](self, read: Callable[[ClusterSpec], Value]) -> pulumi.Output[Value]:
         """Return `read(spec)` once all member addresses are known. Never use it in a trigger."""
         return self.value(read, *self.address_places)
 

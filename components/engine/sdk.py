@@ -1,7 +1,6 @@
 """Helpers that rely on undocumented internals of the Pulumi SDK."""
 
 import asyncio
-import inspect
 import sys
 import traceback
 from collections.abc import Iterator
@@ -21,7 +20,7 @@ ALREADY_REPORTED: type[Exception] = getattr(
 
 def is_inside_apply() -> bool:
     """Return whether the caller runs inside a callback of `Output.apply`."""
-    for frame, _ in traceback.walk_stack(inspect.currentframe()):  # with None, 3.11 skips callers
+    for frame, _ in traceback.walk_stack(None):
         is_in_sdk = frame.f_globals.get("__name__") == pulumi.Output.__module__
         if is_in_sdk and "apply" in frame.f_code.co_qualname.split("."):
             return True

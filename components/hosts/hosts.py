@@ -102,7 +102,7 @@ class ClusterHosts(Component):
         self.complete = finished.apply(lambda _: self)
         self.register_outputs({})
 
-    def _create_hypervisors(self, prefix: pulumi.Output[str]) -> "VirtualMachines":
+    def _create_hypervisors(self, prefix: pulumi.Output[str]) -> VirtualMachines:
         # Pulumi's package for libvirt is slow to import.
         from etcd_cluster.components.hosts.libvirt.all_vms import VirtualMachines  # noqa: PLC0415
 

@@ -159,7 +159,7 @@ def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> P
 def _read_answer(path: Path) -> bytes | None:
     try:
         return path.read_bytes()
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as error:
         raise _folder_error(path, "read", error) from None

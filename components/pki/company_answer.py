@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import datetime
 from ipaddress import ip_address, ip_network
-from typing import TypeVar
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
@@ -22,7 +21,6 @@ from etcd_cluster.components.pki.go_parser import unparsable_parts
 from etcd_cluster.config.served_names import is_address
 
 Certificates = Sequence[x509.Certificate]  # as a path: each one is followed by its issuer
-Extension = TypeVar("Extension", bound=x509.ExtensionType)
 
 # Microsoft's CA also writes PKCS #7 with the label CERTIFICATE.
 BLOCK = re.compile(rb"-----BEGIN ((?:X509 )?CERTIFICATE|PKCS7|CMS)-----([^-]*)-----END \1")
@@ -314,7 +312,9 @@ def _path_length(certificate: x509.Certificate) -> float:
     return constraints.path_length
 
 
-def _extension(certificate: x509.Certificate, kind: type[Extension]) -> Extension | None:
+def _extension[Extension: x509.ExtensionType](
+    certificate: x509.Certificate, kind: type[Extension]
+) -> Extension | None:
     try:
         return certificate.extensions.get_extension_for_class(kind).value
     except x509.ExtensionNotFound:

@@ -3,9 +3,6 @@
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TypeVar
-
-Text = TypeVar("Text")
 
 # In the phase `check`, drop_previous.sh keeps the certificates after this line.
 LASTING = "# chain of the company\n"
@@ -51,7 +48,7 @@ def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
     return bool(previous and new and new.root and new.root == previous.root)
 
 
-def served_chain(
+def served_chain[Text](
     signer: CompanyChain | None, previous: CompanyChain | None = None, cross: Text | None = None
 ) -> Sequence[str | Text]:
     """Return the intermediate CA certificates that members send with their server certificate.

@@ -107,7 +107,7 @@ class Pki(Component):
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
 
-    def client_for_both(self, client: str, other: "Pki") -> dict[str, pulumi.Output[str]]:
+    def client_for_both(self, client: str, other: Pki) -> dict[str, pulumi.Output[str]]:
         """Return credentials that let `client` use both this cluster and the one of `other`.
 
         The other CA signs this one, and the client sends that cross-certificate after its own. No
@@ -148,7 +148,7 @@ class Pki(Component):
                     "Or give the client the files of each cluster, if it can use two sets"
                 )
 
-    def _watch_rotations(self, client: str, other: "Pki") -> None:
+    def _watch_rotations(self, client: str, other: Pki) -> None:
         """Warn about the manual steps that a CA rotation in either cluster requires."""
         names = own_name, other_name = self._spec.name, other._spec.name
         phases = RotationPhases(completed=other._completed, now=other.rotation)

@@ -21,7 +21,7 @@ class SshLogin:
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
     private_key: pulumi.Input[str] | None  # None (also recorded): use the operator's own keys
-    jump: "SshLogin | None" = None
+    jump: SshLogin | None = None
     key_name: str | None = None
     identity_file: str | None = None
     agent: str | None = None

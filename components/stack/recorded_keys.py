@@ -14,7 +14,7 @@ REQUEST = "tls:index/certRequest:CertRequest"
 PKI = "etcd:pki:Pki"
 
 
-def certificates_signed_by(resources: Resources, authority: str) -> "list[x509.Certificate]":
+def certificates_signed_by(resources: Resources, authority: str) -> list[x509.Certificate]:
     """Return the recorded certificates that the CA with this common name has signed."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 

@@ -375,7 +375,7 @@ def set_key_actions(key: Place, value: object) -> tuple[SetKey, ...]:
         items = {(*key, index): item for index, item in enumerate(value)}
     else:
         return (SetKey(key=key, value=value if isinstance(value, str) else json.dumps(value)),)
-    return tuple(chain.from_iterable(map(set_key_actions, items, items.values())))
+    return tuple(chain.from_iterable(map(set_key_actions, items, items.values(), strict=True)))
 
 
 def generation_action(generation: int) -> SetKey:

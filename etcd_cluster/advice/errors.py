@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from itertools import groupby
-from typing import TYPE_CHECKING, Self, TypeAlias
+from typing import TYPE_CHECKING, Self
 
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import typed_command
@@ -27,7 +27,7 @@ SLOW_HOST = "the host is slow"
 LOGIN_WORKED = "the SSH login worked, but"
 
 # A problem as paragraphs and health issues. An issue stays typed, so that it can be replaced.
-Parts: TypeAlias = "tuple[str | HealthIssue, ...]"
+type Parts = tuple[str | HealthIssue, ...]
 
 
 def _problem_text(parts: Parts) -> str:
@@ -54,13 +54,13 @@ class OperationError(Exception):
     state = ""  # of the cluster, if the operation has just observed it
 
     def __init__(
-        self, problem: "str | Parts", *fix: "FixOption", issues: Iterable["HealthIssue"] = ()
+        self, problem: str | Parts, *fix: FixOption, issues: Iterable[HealthIssue] = ()
     ) -> None:
         super().__init__()
         self.reword(problem, *fix)
         self.issues = tuple(issues)
 
-    def reword(self, problem: "str | Parts", *fix: "FixOption") -> None:
+    def reword(self, problem: str | Parts, *fix: FixOption) -> None:
         """Replace the problem and the fix, keeping the type of the exception."""
         self.parts: Parts = (problem,) if isinstance(problem, str) else problem
         self.problem = _problem_text(self.parts)
@@ -84,9 +84,9 @@ class RefusalError(OperationError):
 
     def __init__(
         self,
-        problem: "str | Parts",
-        *fix: "FixOption",
-        issues: Iterable["HealthIssue"] = (),
+        problem: str | Parts,
+        *fix: FixOption,
+        issues: Iterable[HealthIssue] = (),
         retryable: bool = False,
     ) -> None:
         super().__init__(problem, *fix, issues=issues)
@@ -106,7 +106,7 @@ class DeniedError(OperationError):
 class ClientUpdateError(OperationError):
     """The update of one client host failed. `name` is "CLIENT on HOST"."""
 
-    def __init__(self, name: str, problem: str, *fix: "FixOption") -> None:
+    def __init__(self, name: str, problem: str, *fix: FixOption) -> None:
         super().__init__(problem, *fix)
         self.name = name
 
@@ -144,9 +144,9 @@ class NotHealthyError(OperationError):
 
     def __init__(
         self,
-        problem: "str | Parts",
-        *fix: "FixOption",
-        issues: Iterable["HealthIssue"] = (),
+        problem: str | Parts,
+        *fix: FixOption,
+        issues: Iterable[HealthIssue] = (),
         unhealthy: Iterable[str] = (),
         heading: str = "",
     ) -> None:
@@ -171,7 +171,7 @@ class ScriptError(OperationError):
     """
 
     def __init__(
-        self, name: str, script: str, code: int, stderr: str, fault: "Fault | None" = None
+        self, name: str, script: str, code: int, stderr: str, fault: Fault | None = None
     ) -> None:
         failed = f"{script} failed on the host (exit code {code}): {stderr or 'no error output'}"
         super().__init__(f"{name}: {failed}", *(fault.fix(name) if fault else ()))

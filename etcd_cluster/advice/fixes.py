@@ -64,7 +64,7 @@ class Repair(Record):
 
     action: Literal["repair"] = "repair"
     members: tuple[str, ...]
-    issue_fixes: "tuple[tuple[str, Fix], ...]" = Field(default=(), exclude=True)  # by member
+    issue_fixes: tuple[tuple[str, Fix], ...] = Field(default=(), exclude=True)  # by member
 
     def __str__(self) -> str:
         """Format this step of a fix whose `issue_fixes` are unknown."""

@@ -12,7 +12,7 @@ if TYPE_CHECKING:  # slow to import
 REFUSED = f"the change was refused. {NO_HOST_CHANGED}"  # the outcome in a Pulumi program
 
 
-def problem_with_fix(problem: str, fix: Collection["FixOption"]) -> str:
+def problem_with_fix(problem: str, fix: Collection[FixOption]) -> str:
     """Return the problem and, below it, its fix. Secrets in URLs become `[secret]`."""
     if not fix:
         return hide_secrets_in_text(problem.rstrip())

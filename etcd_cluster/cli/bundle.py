@@ -21,7 +21,7 @@ from etcd_cluster.project.bundle.install import ARCHITECTURES, own_platform, own
 from etcd_cluster.project.init.software import ETCD_VERSION, RESTIC_VERSION
 
 PLATFORMS = ("linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64")
-OLDEST_PYTHON = 11  # the minor version of Python 3
+OLDEST_PYTHON = 15  # the minor version of Python 3
 RELEASE = "VERSION|FILE|DIRECTORY|URL"
 MIRROR = "DIRECTORY|URL"
 DEFAULT_FOLDER = "etcd-cluster-bundle"
@@ -34,8 +34,7 @@ class BundleOptions(BundleRequest):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the folder argument, and the options for target machines and download sources."""
-        # Avoid %(default)s: Python 3.11 hides this default while it parses options such as --help.
-        folder = f"a new folder, or the folder of an interrupted run (default: {DEFAULT_FOLDER})"
+        folder = "a new folder, or the folder of an interrupted run (default: %(default)s)"
         parser.add_argument(
             "folder",
             nargs="?",
@@ -132,7 +131,7 @@ COMMAND = Subcommand(
     name="bundle",
     group=CommandGroup.CREATE,
     summary="collect this tool, Pulumi, etcd and restic for a site without internet",
-    example="--platform linux-amd64 --python 3.12",
+    example="--platform linux-amd64 --python 3.15",
     changes=Scope.LOCAL_FILES,
     options=BundleOptions,
     action=make_bundle,

@@ -35,14 +35,14 @@ class SdkPart(StrEnum):
         """Return this part, or None if the installed SDK lacks it."""
         try:
             return resolve_name(self)
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             return None
 
     def required(self) -> Any:  # noqa: ANN401  what a module can have
         """Return this part, or raise RunError if the installed SDK lacks it."""
         try:
             return resolve_name(self)
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             raise unsupported_sdk(self) from None
 
     def override(self, value: object) -> None:

@@ -6,7 +6,7 @@ from dataclasses import asdict, dataclass
 
 from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.schema_walk import Mark, marks_at
+from etcd_cluster.config.schema_walk import marks_at
 from etcd_cluster.config.values import GROUP, UNSET, ConfiguredValue, Values, model_values
 from etcd_cluster.environments.history import History, running_values
 from etcd_cluster.environments.values import NOT_SET, PROFILE_KEYS, SETTINGS, release_version
@@ -36,7 +36,7 @@ class Edit:
         """Whether the old or the new value is a secret, so that neither may be shown."""
         return self.before.is_secret or self.after.is_secret
 
-    def marks(self, kind: type[Mark]) -> list[Mark]:
+    def marks[Mark](self, kind: type[Mark]) -> list[Mark]:
         """Return the schema's annotations of this kind for the key, such as its effect."""
         return marks_at(Configuration, self.place, kind)
 

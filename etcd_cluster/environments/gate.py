@@ -41,7 +41,7 @@ class Change:
     previous: str
     value: str
     # For a profile change: the settings that it changes, which are checked instead of its name.
-    settings: tuple["Change", ...] = ()
+    settings: tuple[Change, ...] = ()
 
     def __str__(self) -> str:
         """Format the change as `key: previous -> value`."""

@@ -62,7 +62,7 @@ def _is_valid(history: History) -> bool:
                 datetime.strptime(time, TIME_FORMAT)
                 if not isinstance(value, str):
                     return False
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         return False
     return True
 
@@ -126,4 +126,4 @@ def periods(history: History, key: str) -> list[Period]:
     values = [times[time] for time in sorted(times)]
     starts = [datetime.fromisoformat(time) for time in sorted(times)]
     ends = [*starts[1:], None]
-    return list(map(Period, values, starts, ends))
+    return list(map(Period, values, starts, ends, strict=True))

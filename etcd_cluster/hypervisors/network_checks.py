@@ -48,8 +48,9 @@ def check_network(work: HypervisorWork) -> Iterator[Finding]:
 
 def _create_advice(work: HypervisorWork) -> str:
     spec = work.spec
-    name, address = spec.network or "", spec.gateway or next(iter(spec.subnet.hosts()))
-    ip = f"<ip family='ipv{address.version}' address='{address}' prefix='{spec.subnet.prefixlen}'/>"
+    name, subnet = spec.network or "", spec.subnet
+    address = spec.gateway or next(iter(subnet.hosts()))
+    ip = f"<ip family='ipv{subnet.version}' address='{address}' prefix='{subnet.prefixlen}'/>"
     commands = [("net-define", "/dev/stdin"), ("net-start", name), ("net-autostart", name)]
     xml = f"<network><name>{escape(name)}</name><forward/>{ip}</network>".replace("'", '"')
     define_command, *start = (virsh_line(spec.uri, command) for command in commands)

@@ -54,6 +54,6 @@ async def plugin_error(program: str, uri: str) -> str:
             await asyncio.to_thread(configure, int(line))
     except grpc.RpcError as error:
         return " ".join(str(error.details()).split())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return f"{program} did not start"
     return ""

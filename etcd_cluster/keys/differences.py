@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple, TypeVar
+from typing import Literal, NamedTuple
 
 from etcd_cluster.keys import kubernetes
 from etcd_cluster.state.keys import KeyRange, KeyValue, key_prefix, printable_key
@@ -14,8 +14,6 @@ MOST_BYTES = 1 << 20  # its default for one request is 1.5 MiB
 OVERHEAD = 64  # bytes that etcd stores with each key
 PAGE_WASTE = 2  # in the worst case, values fill half of their pages
 READ_BYTES = 4 << 20  # limit for the values held in memory at one time
-
-Item = TypeVar("Item")
 
 
 class KeyGroup(NamedTuple):
@@ -120,7 +118,7 @@ def request_size(differences: Iterable[Difference]) -> int:
     return sum(difference.request_size for difference in differences)
 
 
-def batches(
+def batches[Item](
     items: Iterable[Item],
     size_of: Callable[[Item], int],
     count_of: Callable[[Item], int] = lambda _: 1,

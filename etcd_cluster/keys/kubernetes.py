@@ -197,7 +197,7 @@ def defined_versions(definition: KeyValue) -> set[str] | None:
 def _json_field(value: bytes, name: str) -> object:
     try:
         return json.loads(value).get(name)
-    except (ValueError, AttributeError, RecursionError):
+    except ValueError, AttributeError, RecursionError:
         return None
 
 

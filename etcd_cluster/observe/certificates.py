@@ -40,7 +40,7 @@ def parse_certificates(text: bytes) -> list[Certificate]:
     """Return the PEM certificates in the text, or [] if one of them is damaged."""
     try:
         return [_parse_der(base64.b64decode(block)) for block in BLOCK.findall(text)]
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return []
 
 

@@ -128,5 +128,5 @@ async def received_mebibytes(name: str, hosts: Hosts) -> str:
     """
     try:
         return (await hosts.run(name, Script("received"))).strip()
-    except (UnreachableError, ScriptError):
+    except UnreachableError, ScriptError:
         return "an unknown number"

@@ -33,5 +33,5 @@ def _parse_last_good(printed: str) -> LastGood | None:
             expires=first_expiry.timestamp(),
             has_root_tools=certificates[-1].common_name == ROOT,
         )
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None

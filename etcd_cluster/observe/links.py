@@ -178,7 +178,7 @@ async def _watch_sources(
         }
         try:
             printed = await hosts.run(name, Script("watch_sources", values), desired.limits.observe)
-        except (UnreachableError, ScriptError):
+        except UnreachableError, ScriptError:
             return name, ()  # the link is reported without this detail
         return name, tuple(sorted(set(printed.split()) - known))
 

@@ -28,5 +28,5 @@ async def _losses_from(name: str, desired: Desired, hosts: Hosts) -> list[Packet
     script = Script("try_packets", {"TARGETS": " ".join(peers)})
     try:
         return parse_losses(name, peers, await hosts.run(name, script, SECONDS))
-    except (UnreachableError, ScriptError):
+    except UnreachableError, ScriptError:
         return []

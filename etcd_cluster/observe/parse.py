@@ -273,5 +273,5 @@ def parse_etcdctl_error(text: str) -> str:
     last_line = text.splitlines()[-1]
     try:
         return str(json.loads(last_line)["error"])
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return last_line

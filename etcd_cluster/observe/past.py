@@ -62,7 +62,7 @@ def _slow_writes(journal: Journal) -> Iterator[tuple[float, float]]:
 def _took(text: str) -> str:
     try:
         return str(json.loads(text)["took"])
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return ""
 
 

@@ -72,7 +72,7 @@ async def _try_peer_ports(
     }
     try:
         printed = await hosts.run(source, Script("try_peer_ports", values), desired.limits.observe)
-    except (UnreachableError, ScriptError):
+    except UnreachableError, ScriptError:
         return {}
     rows = (line.partition(" ") for line in printed.splitlines())
     return {address: answer for answer, _, address in rows}

@@ -9,7 +9,7 @@ import time
 from collections.abc import Awaitable, Iterator, Mapping
 from itertools import chain
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.copies import copy_with
@@ -34,8 +34,6 @@ ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # from `ip
 ROUND_TRIP = re.compile(r"^round_trip (\S+) ([0-9.]+)$", re.MULTILINE)  # from packets.sh
 UNIT_FILE = Path(__file__).parents[1] / "etcd/etcd.service"
 SHORT = 40.0  # seconds for a quick request to a host that may still be booting
-
-T = TypeVar("T")
 
 
 class _Destination(NamedTuple):
@@ -103,12 +101,12 @@ async def gather_facts(desired: Desired, hosts: Hosts, gathered_by: str = "") ->
     )
 
 
-async def _gather_by_name(work: Mapping[str, Awaitable[T]]) -> dict[str, T]:
+async def _gather_by_name[T](work: Mapping[str, Awaitable[T]]) -> dict[str, T]:
     """Await all values concurrently, and return the results under the same keys."""
     return dict(zip(work, await asyncio.gather(*work.values()), strict=True))
 
 
-def _split_unreachable(
+def _split_unreachable[T](
     results: Mapping[str, T | UnreachableHost],
 ) -> tuple[dict[str, T], dict[str, UnreachableHost]]:
     reachable: dict[str, T] = {}

@@ -120,7 +120,7 @@ async def read_leases(read: AsyncRead) -> dict[int, int]:
 def _damage_as_error() -> Iterator[None]:
     try:
         yield
-    except (struct.error, ValueError, IndexError, KeyError):
+    except struct.error, ValueError, IndexError, KeyError:
         fix = fix_option(ByHand(task="choose_source", text="choose another backup"))
         raise OperationError(DAMAGED, fix) from None
 

@@ -104,7 +104,7 @@ class _TreeCheck:
             link = self._waiting.pop()
             try:
                 self._check_page(self._read_page(link.number), link)
-            except (struct.error, ValueError):
+            except struct.error, ValueError:
                 raise DamagedError(f"its page {link.number} is damaged") from None
         return self._buckets
 

@@ -193,7 +193,7 @@ async def _listed_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHK
     try:
         async with asyncio.timeout(AGENT):
             keys = await agent.get_keys()
-    except (OSError, ValueError):  # asyncssh raises ValueError if the agent fails
+    except OSError, ValueError:  # asyncssh raises ValueError if the agent fails
         raise NoAccessError(NO_ANSWER) from None
     if not keys:
         raise NoAccessError(NO_KEY)

@@ -284,7 +284,7 @@ class Connections:
                 async with login_keys(access, name) as keys:
                     attempt = options | {"client_keys": keys, "tunnel": tunnel}
                     return await _connect(access, attempt, self._attempt_seconds, tcp_seconds)
-            except (asyncssh.HostKeyNotVerifiable, NoAccessError):
+            except asyncssh.HostKeyNotVerifiable, NoAccessError:
                 raise
             except (OSError, asyncssh.Error, TimeoutError) as error:
                 dialer.attempts.add(error)

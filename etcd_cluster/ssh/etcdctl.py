@@ -104,7 +104,7 @@ async def read_health(
     try:
         printed = await hosts.run(name, script)
         reports = json.loads(printed or "[]")
-    except (ScriptError, UnreachableError, ValueError):
+    except ScriptError, UnreachableError, ValueError:
         return ()
     return tuple(map(_parse_health, reports))
 

@@ -30,7 +30,7 @@ def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[async
     private_path = Path(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
     try:
         public = certificate.key if certificate else _read_public_key(path)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
     with suppress(OSError, ValueError):  # a key with a passphrase must come from the agent
         # The validation takes a large part of a second, and the key is the operator's own.
@@ -95,14 +95,14 @@ def _read_public_key(path: Path) -> asyncssh.SSHKey:
     """Return the public key in a key file. Some formats of private keys reveal it only unlocked."""
     try:
         return asyncssh.import_public_key(_content(path))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return asyncssh.import_public_key(_content(Path(f"{path}.pub")))
 
 
 def _read_certificate(path: Path) -> asyncssh.SSHCertificate | None:
     try:
         return asyncssh.import_certificate(_content(path))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

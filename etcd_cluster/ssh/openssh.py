@@ -44,10 +44,10 @@ class Destination:
     key_alias: str = ""
     has_revocation_list: bool = False
     proxy_command: str | None = None  # only with tokens that `ssh.proxy_command` supports
-    jump: "Destination | None" = None
+    jump: Destination | None = None
 
     @property
-    def hops(self) -> "tuple[Destination, ...]":
+    def hops(self) -> tuple[Destination, ...]:
         """This host's jump hosts in connection order, followed by the host itself."""
         return (*self.jump.hops, self) if self.jump else (self,)
 

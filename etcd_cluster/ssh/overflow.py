@@ -23,7 +23,7 @@ class Overflow:
 
     async def start_command(
         self, first: asyncssh.SSHClientConnection, command: str
-    ) -> "asyncssh.SSHClientProcess[str]":
+    ) -> asyncssh.SSHClientProcess[str]:
         """Start the command on the first connection with a free session, or on a new one."""
         if process := await _try_command(first, command):
             return process
@@ -45,7 +45,7 @@ class Overflow:
 
 async def _try_command(
     connection: asyncssh.SSHClientConnection, command: str
-) -> "asyncssh.SSHClientProcess[str] | None":
+) -> asyncssh.SSHClientProcess[str] | None:
     """Start the command, or return None without starting it if sshd refuses the session."""
     try:
         return await connection.create_process(command, encoding="utf-8", errors="replace")

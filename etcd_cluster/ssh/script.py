@@ -47,7 +47,7 @@ class Script:
     # If set, the shell stays open and reruns the script on request. The script must read no input.
     is_repeated: bool = False
 
-    def with_signature(self, run: str, seconds: float) -> "Script":
+    def with_signature(self, run: str, seconds: float) -> Script:
         """Return a copy in which the variable RUN is `run`, the signature of the current run.
 
         A script that calls the shell function `lock` then fails if another run has locked the host

@@ -65,7 +65,7 @@ class SshSession:
         name: str,
         script: str,
         connection: asyncssh.SSHClientConnection,
-        process: "asyncssh.SSHClientProcess[str]",
+        process: asyncssh.SSHClientProcess[str],
         first_line: str,
     ) -> None:
         self.first_line = first_line

@@ -26,7 +26,7 @@ StartCommand = Callable[
 @dataclass(frozen=True)
 class _Shell:
     script: Script
-    process: "asyncssh.SSHClientProcess[str]"
+    process: asyncssh.SSHClientProcess[str]
 
 
 class Shells:
@@ -39,13 +39,13 @@ class Shells:
 
     async def start(
         self, connection: asyncssh.SSHClientConnection, script: Script
-    ) -> "asyncssh.SSHClientProcess[str]":
+    ) -> asyncssh.SSHClientProcess[str]:
         """Start the script in a new root shell."""
         return await self.feed(connection, script.shell_input)
 
     async def feed(
         self, connection: asyncssh.SSHClientConnection, text: str, arguments: Sequence[str] = ()
-    ) -> "asyncssh.SSHClientProcess[str]":
+    ) -> asyncssh.SSHClientProcess[str]:
         """Start a new root shell with these arguments, and write `text` to its input."""
         await self._end_waiting_shell()  # a hardened sshd allows only two sessions at a time
         start = partial(self._start_command, connection)
@@ -85,7 +85,7 @@ class Shells:
             output = await shell.process.stdout.readuntil(ENDED)
         except asyncio.IncompleteReadError as error:
             output = str(error.partial or "")
-        except (OSError, asyncssh.Error):
+        except OSError, asyncssh.Error:
             pass  # the connection is lost, so the result has no exit status
         if not output.endswith(ENDED):
             result = await shell.process.wait()

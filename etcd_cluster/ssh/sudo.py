@@ -42,7 +42,7 @@ class SudoError(Exception):
 
 async def start_root_shell(
     start: Start, access: SshAccess, password: str, arguments: str
-) -> "asyncssh.SSHClientProcess[str]":
+) -> asyncssh.SSHClientProcess[str]:
     """Start a root shell with sudo and return it before it reads any input, or raise SudoError."""
     # Long enough to detect a changed password, but too short to recover the password from.
     mark = hashlib.sha256(f"{access.host_key}{password}".encode()).hexdigest()[:4]
@@ -87,7 +87,7 @@ def wrong_password_text(user: str, fix: str, file: str) -> str:
     )
 
 
-async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
+async def _read_until_mark(process: asyncssh.SSHClientProcess[str]) -> str:
     """Read stderr until sudo prompts, the shell starts, or sudo exits. Callers limit the time."""
     try:
         return await process.stderr.readuntil((PROMPT, EXPIRED, f"{READY}\n"))
@@ -95,7 +95,7 @@ async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
         return str(error.partial or "")
 
 
-async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:
+async def _kill(process: asyncssh.SSHClientProcess[str]) -> None:
     """Kill sudo. If its input were only closed, PAM would count another wrong password."""
     with suppress(OSError, asyncssh.Error):
         process.kill()

@@ -42,7 +42,7 @@ def shared_result(
     """
     try:
         cluster = lock_name_in_json(json.loads(desired_json))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None  # the command itself reports what is not valid
     key = hashlib.sha256(f"{question}\n{desired_json}".encode()).hexdigest()
     topic = f"{cluster} shared {question}"  # a separate lock, because `find` may take others

@@ -6,15 +6,14 @@ A local backend without `metadata=skip` truncates the stack's `.attrs` file befo
 
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 BEING_WRITTEN = "failed to load checkpoint: EOF"
 PAUSES = (0.05, 0.2, 1.0)  # seconds. If the error persists, a killed run left the file empty
 
-Result = TypeVar("Result")
 
-
-def read_between_writes(read: Callable[[], Result], error_of: Callable[[Result], str]) -> Result:
+def read_between_writes[Result](
+    read: Callable[[], Result], error_of: Callable[[Result], str]
+) -> Result:
     """Return the result of `read`, retrying if `error_of` shows that Pulumi is saving state."""
     for pause in PAUSES:
         result = read()

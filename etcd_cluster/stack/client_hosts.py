@@ -43,7 +43,7 @@ def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Des
     return copy_with(desired, declared=tuple(clients.values()), client_authorities=authorities)
 
 
-def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_hosts: bool) -> Desired:
+def with_configured_clients(desired: Desired, spec: ClusterSpec, *, drops_hosts: bool) -> Desired:
     """Return `desired` with its client hosts' SSH settings and commands taken from `spec`.
 
     With `drops_hosts`, omit the hosts that are no longer configured.
@@ -66,9 +66,9 @@ def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_host
 
 def _with_login(
     host: DesiredClientHost,
-    declared: "ClientHostConfig | None",
+    declared: ClientHostConfig | None,
     desired: Desired,
-    spec: "ClusterSpec",
+    spec: ClusterSpec,
 ) -> DesiredClientHost:
     if declared is None:
         return host

@@ -21,7 +21,7 @@ def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
     """Return the stack's configuration, or None if unreadable, invalid or not for `cluster`."""
     try:
         return read_valid_spec(stack, cluster)
-    except (InvalidConfigError, OperationError):
+    except InvalidConfigError, OperationError:
         return None
 
 

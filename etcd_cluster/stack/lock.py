@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.common.invocation import typed_command
@@ -31,21 +31,19 @@ TURN = 1.0  # seconds that other commands of the same run have to take the lock
 # The most distinct reasons to wait for. Otherwise, ever-changing reasons could block forever.
 MOST_REASONS = 9
 
-T = TypeVar("T")
-
 
 def run_signature(command: str, stack: str) -> str:
     """Return a line that identifies a lock holder: command, user, stack, process ID and time."""
     try:
         user = getpass.getuser()
-    except (OSError, KeyError):  # the user ID has no name
+    except OSError, KeyError:  # the user ID has no name
         user = str(os.getuid())
     account = f"{user}@{socket.gethostname()}"
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
     return f"'{command}' of {account}, stack {stack}, process {os.getpid()}, since {since}"
 
 
-def lock_name(desired: "Desired") -> str:
+def lock_name(desired: Desired) -> str:
     """Return the name of the local lock that keeps two runs from changing this cluster at once."""
     return _lock_name(desired.stack, desired.cluster if desired.by_name else "")
 
@@ -66,7 +64,7 @@ def lock_path(stack: str) -> Path:
     return state_home() / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
 
 
-def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:
+def change_under_lock[T](stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:
     """Call `change` while holding the stack's lock, and return its result.
 
     If `change` raises a retryable RefusalError, release the lock and try again for up to `seconds`.

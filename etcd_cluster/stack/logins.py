@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
 
 
-def read_current_spec(desired: Desired) -> "ClusterSpec | None":
+def read_current_spec(desired: Desired) -> ClusterSpec | None:
     """Return the configuration in the stack file, or None if it does not describe this cluster."""
     if is_in_program(desired):
         return None
@@ -59,7 +59,7 @@ def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) ->
     return copy_with(login, private_key=key, jump=jump)
 
 
-def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
+def with_configured_host_key(member: DesiredMember, spec: ClusterSpec) -> DesiredMember:
     """Return the member with the SSH host key from `spec`, unless it is a VM, removed or moved.
 
     The recorded key may be outdated: if a host was reinstalled while the cluster has no quorum,
@@ -75,7 +75,7 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
 
 
 def with_configured_logins(
-    members: Iterable[DesiredMember], spec: "ClusterSpec", replaced: Collection[str]
+    members: Iterable[DesiredMember], spec: ClusterSpec, replaced: Collection[str]
 ) -> list[DesiredMember]:
     """Return the members with their configured SSH settings.
 
@@ -88,7 +88,7 @@ def with_configured_logins(
     return current
 
 
-def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
+def configured_login(member: DesiredMember, spec: ClusterSpec) -> SshAccess:
     """Return the SSH settings for a member's host according to the configuration.
 
     A member that is no longer configured keeps its recorded user and port. For a VM, only the jump
@@ -103,7 +103,7 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     return removed_host_access(spec.configuration.ssh, member.name, login)
 
 
-def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
+def _with_route_of_vm(member: DesiredMember, spec: ClusterSpec) -> SshAccess:
     """Return the VM's SSH settings with its hypervisor's configured jump host or proxy command."""
     declared = spec.vm_members.get(member.name)
     if declared is None or str(declared.address) != str(member.address):
@@ -114,7 +114,7 @@ def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     return copy_with(member.host, jump=jump, proxy_command=hypervisor.proxy_command)
 
 
-def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
+def removed_host_access(ssh: Ssh, name: str, recorded: SshAccess) -> SshAccess:
     """Return the SSH settings for a host that is no longer configured, using the `ssh` defaults."""
     identity_file = recorded.identity_file or ssh.identity_file
     access = copy_with(recorded, agent=ssh.agent, identity_file=identity_file)
@@ -129,9 +129,7 @@ def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess
     return _with_keys(access, keys)
 
 
-def host_access(
-    ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str
-) -> SshAccess:
+def host_access(ssh: Ssh, name: str, host: SshMember | ClientHostConfig, address: str) -> SshAccess:
     """Return the SSH settings for a configured host."""
     return _access(host_route(ssh, name, host, address))
 

@@ -16,7 +16,7 @@ def previous_text(key: str) -> str:
     """Return `key` from the JSON that this Pulumi command resource last printed, or ""."""
     try:
         return str(json.loads(previous_output())[key] or "")
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return ""
 
 

@@ -86,7 +86,7 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
     return copy_with(desired, members=members, departed=departed)
 
 
-def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
+def with_configuration(desired: Desired, own: str, spec: ClusterSpec) -> Desired:
     """Return `desired` with the SSH settings of the current configuration.
 
     Members in `desired.departed` that `spec` configures again are moved back to `members`, because

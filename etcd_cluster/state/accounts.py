@@ -70,7 +70,7 @@ class Permission(Record):
     end: str = ""  # the first key after the range; empty for one key
 
     @classmethod
-    def for_prefix(cls, kind: int, prefix: str) -> "Permission":
+    def for_prefix(cls, kind: int, prefix: str) -> Permission:
         """Return the permission for all keys that begin with the prefix."""
         return cls(kind=kind, key=prefix, end=_prefix_end(prefix))
 

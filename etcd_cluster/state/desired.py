@@ -33,7 +33,7 @@ class SshAccess(Record):
     user: str
     host_key: str  # "ssh-ed25519 AAAA...": pinned, never learned
     private_key: SecretStr | None = None
-    jump: "SshAccess | None" = None
+    jump: SshAccess | None = None
     key_name: str | None = None  # the name of `private_key` in `ssh.private_keys`
     identity_file: str | None = None
     agent: str | None = None
@@ -43,7 +43,7 @@ class SshAccess(Record):
     password_name: str | None = None  # the name of `sudo_password` in `ssh.sudo_passwords`
 
     @property
-    def with_jump_hosts(self) -> "tuple[SshAccess, ...]":
+    def with_jump_hosts(self) -> tuple[SshAccess, ...]:
         """The SSH settings of this host, followed by those of its jump hosts."""
         return (self, *self.jump.with_jump_hosts) if self.jump else (self,)
 

@@ -81,7 +81,7 @@ class ServedCertificate(Record):
     complaint: str = ""  # why a client rejects the served certificate
 
     @classmethod
-    def read(cls, line: str) -> "ServedCertificate":
+    def read(cls, line: str) -> ServedCertificate:
         """Parse a line "PORT SERIAL WANTED [COMPLAINT]" from observe.sh."""
         port, serial, wanted, *complaint = line.split(" ", 3)
         return cls(port=port, serial=serial.strip("-"), wanted=wanted, complaint="".join(complaint))
@@ -386,7 +386,7 @@ class Observation(Record):
     broken_links: tuple[BrokenLink, ...] | None = Field(default=None, exclude_if=not_)
     links_worked_at: float | None = Field(default=None, exclude=True)  # by `Hosts.clock`
     # The hosts of `Desired.departed`. No health check reads them either.
-    departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
+    departed: Observation | None = Field(default=None, exclude_if=_is_none)
     store: ObservedStore | None = Field(default=None, exclude=True)  # only `status` opens it
     # Only for the findings: observe/findings.py reads them.
     inspections: Mapping[str, Inspection] = Field(default={}, exclude=True)
@@ -405,18 +405,18 @@ class Observation(Record):
         """Return the member's host. Raise KeyError if it is unreachable."""
         return self.reached[name]
 
-    def with_hosts(self, *newer: ObservedHost) -> "Observation":
+    def with_hosts(self, *newer: ObservedHost) -> Observation:
         """Return a copy in which `newer` replaces the hosts with the same names."""
         newer_by_name = {host.name: host for host in newer}
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
         return copy_with(self, hosts=hosts)
 
-    def with_failures(self, probe: Probe, reasons: Mapping[str, str]) -> "Observation":
+    def with_failures(self, probe: Probe, reasons: Mapping[str, str]) -> Observation:
         """Return a copy in which `reasons`, by host, say why the check `probe` could not run."""
         failed = {**self.failed_probes, probe: reasons}
         return copy_with(self, failed_probes={one: why for one, why in failed.items() if why})
 
-    def without_inspections(self, names: Collection[str]) -> "Observation":
+    def without_inspections(self, names: Collection[str]) -> Observation:
         """Return a copy without the inspections of these hosts."""
         others = {name: one for name, one in self.inspections.items() if name not in names}
         return copy_with(self, inspections=others)

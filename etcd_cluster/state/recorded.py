@@ -8,7 +8,7 @@ their defaults, and fields that a later release added are ignored.
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, fields, replace
-from typing import TYPE_CHECKING, Any, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Self
 
 from etcd_cluster.config.profile import Profile
 from etcd_cluster.state.desired import Delivered
@@ -43,10 +43,10 @@ SAFE_DEFAULTS = "safe_defaults"  # another one, which the component has too
 SIGNATURE = "4dabf18193072939515e22adb298388d"
 SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105
 
-Known = TypeVar("Known", bound="DataclassInstance")
 
-
-def _known_fields(record: type[Known], values: Mapping[str, Any]) -> Known:
+def _known_fields[Known: DataclassInstance](
+    record: type[Known], values: Mapping[str, Any]
+) -> Known:
     names = {one.name for one in fields(record)}
     return record(**{name: values[name] for name in names if values.get(name) is not None})
 
@@ -55,7 +55,7 @@ def _json_object(text: str) -> Mapping[str, Any]:
     """Parse a JSON object, or return {}: a failed or skipped command can have recorded any text."""
     try:
         return dict(json.loads(text))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return {}
 
 

@@ -131,7 +131,7 @@ def _warn_of_lower_quota(
 def _read_own_cluster(stack: str, typed: str) -> RecordedCluster:
     try:
         return read_own_cluster(stack, typed)
-    except (InvalidInputError, RefusalError):
+    except InvalidInputError, RefusalError:
         raise
     except OperationError:
         _existing_file(stack)  # raises a clearer error for a wrong stack name

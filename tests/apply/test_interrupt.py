@@ -107,7 +107,7 @@ DETACHED = """
     """
 
 
-def detached() -> "subprocess.Popen[str]":
+def detached() -> subprocess.Popen[str]:
     process = subprocess.Popen([sys.executable, "-c", textwrap.dedent(DETACHED)], stdout=subprocess.PIPE, text=True)
     assert process.stdout
     assert process.stdout.readline() == "started\n"

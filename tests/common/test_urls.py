@@ -94,7 +94,7 @@ def configurations() -> list[dict]:
     examples = [with_values(PLAIN, given) for given, _ in EXAMPLES]
     no_checksums = {"release.sha256": None, "backup.restic.sha256": None, "image.sha256": None}
     lacking = [{key: None for key in no_checksums if key.partition(".")[0] in one} for one in examples]
-    return [*examples, *map(with_values, examples, lacking)]
+    return [*examples, *map(with_values, examples, lacking, strict=True)]
 
 
 def places() -> list[tuple[str, dict]]:

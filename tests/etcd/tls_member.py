@@ -71,7 +71,7 @@ def metrics(member: Member, path: str) -> str:
         return str(answer.read().decode())
 
 
-def wait_until_healthy(member: Member, process: "subprocess.Popen[bytes]", log: Path) -> None:
+def wait_until_healthy(member: Member, process: subprocess.Popen[bytes], log: Path) -> None:
     for _ in range(SECONDS * 5):
         assert process.poll() is None, log.read_text()
         try:

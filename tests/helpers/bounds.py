@@ -1,15 +1,12 @@
 """Sets how far searches, walks and random tests go: a part in `make test`, and all the way with BOUNDS=full."""
 
 import os
-from typing import TypeVar
-
-Bound = TypeVar("Bound")
 
 _CHOSEN = os.environ.get("BOUNDS") or "quick"
 assert _CHOSEN in {"quick", "full"}, f"BOUNDS is {_CHOSEN!r}: set it to quick or full"
 
 
-def bound(*, quick: Bound, full: Bound) -> Bound:
+def bound[Bound](*, quick: Bound, full: Bound) -> Bound:
     """Return the value for the chosen bounds. Mark a test that uses it as `slow`: the scenarios run only those."""
     return full if _CHOSEN == "full" else quick
 

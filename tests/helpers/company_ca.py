@@ -66,7 +66,7 @@ class Holder:
         )
         return new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
-    def issue(self, name: str, extensions: str = CA, options: str = "-days 3650") -> "Holder":
+    def issue(self, name: str, extensions: str = CA, options: str = "-days 3650") -> Holder:
         holder = Holder(self.folder, name, self.chain, new_request(self.folder, name))
         holder.file.write_text(self.sign(holder.request, extensions, options))
         return holder

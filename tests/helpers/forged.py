@@ -16,7 +16,7 @@ PLANES = {"server": "client", "peer": "peer"}  # certificate -> the authority th
 HOUR = timedelta(hours=1)
 
 
-def forged(authorities: Mapping[str, "Authority"], address: str, name: str, *, expired: bool = False) -> dict[str, str]:
+def forged(authorities: Mapping[str, Authority], address: str, name: str, *, expired: bool = False) -> dict[str, str]:
     """Certificate and key for a member with this address. `name` is "server" or "peer"."""
     key = ec.generate_private_key(ec.SECP256R1())
     signed = authorities[PLANES[name]].sign(key, [address, LOOPBACK], -HOUR if expired else HOUR)

@@ -1,7 +1,6 @@
 """Lists the files of the project without git, which knows nothing of an unpacked archive."""
 
 import ast
-import gc
 from collections.abc import Iterator
 from fnmatch import fnmatch
 from functools import cache
@@ -35,9 +34,4 @@ def _is_ignored(path: Path) -> bool:
 
 def parse_file(path: Path) -> ast.Module:
     """Return the syntax tree of a Python file."""
-    # Garbage of earlier tests can log a traceback, which parses too. Python 3.11 then raises SystemError here.
-    gc.disable()
-    try:
-        return ast.parse(path.read_text())
-    finally:
-        gc.enable()
+    return ast.parse(path.read_text())

@@ -6,7 +6,7 @@ from contextlib import suppress
 import asyncssh
 
 
-async def serve(process: "asyncssh.SSHServerProcess[bytes]") -> None:
+async def serve(process: asyncssh.SSHServerProcess[bytes]) -> None:
     """A shell as sshd starts it: input and output are forwarded while it runs. Its input ends with the connection."""
     pipe = asyncio.subprocess.PIPE
     shell = await asyncio.create_subprocess_shell(process.command or "", stdin=pipe, stdout=pipe, stderr=pipe)
@@ -21,7 +21,7 @@ async def serve(process: "asyncssh.SSHServerProcess[bytes]") -> None:
                 await to.drain()
         to.close()
 
-    async def forward_output(source: asyncio.StreamReader, to: "asyncssh.SSHWriter[bytes]") -> None:
+    async def forward_output(source: asyncio.StreamReader, to: asyncssh.SSHWriter[bytes]) -> None:
         with suppress(OSError, asyncssh.Error):
             while data := await source.read(4096):
                 to.write(data)

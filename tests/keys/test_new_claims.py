@@ -28,7 +28,7 @@ class Store:
     values: dict[bytes, bytes]
 
     @property
-    def hosts(self) -> "Store":
+    def hosts(self) -> Store:
         return self
 
     def clock(self) -> float:

@@ -76,7 +76,7 @@ def test_make_up_names_all_that_it_lacks_at_once_and_changes_nothing(machine: Wo
     assert done.returncode != 0
     assert done.stdout.endswith("will install these Debian packages, with their dependencies:\n  missing-package\n")
     assert "Pulumi.typo.yaml does not exist" in done.stderr
-    assert "sudo apt-get install python3-venv" in done.stderr
+    assert "sudo make up STACK=typo PYTHON=$(uv python find 3.15)" in done.stderr
     assert f"cannot download {SDK}/" in done.stderr
     assert f"cannot download {ETCD_RELEASE}/" in done.stderr
     assert done.stderr.count("Go is not on PATH") == 1

@@ -115,5 +115,5 @@ def test_pip_gets_the_ca_for_the_packages_of_a_bundle(proxy, tmp_path: Path, mon
     (tmp_path / "index.html").write_text(f'<!DOCTYPE html><a href="{wheel.name}">{wheel.name}</a>')
     proxy.publish("https://index.example.org/tool", wheel)
     proxy.published["https://index.example.org/tool/"] = tmp_path / "index.html"
-    fetched = wheels.fetch_wheels(tmp_path, "linux-amd64", "3.11", "https://index.example.org")
+    fetched = wheels.fetch_wheels(tmp_path, "linux-amd64", "3.15", "https://index.example.org")
     assert f"wheels/{wheel.name}" in fetched

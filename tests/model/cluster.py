@@ -32,9 +32,9 @@ class Restore(NamedTuple):
     begun: bool = False
     placed: bool = False  # the previous data were moved aside, and the restored ones are in their place
     undo: str = ""  # as on a real host; empty: the second release began the restore
-    saved: "Host | None" = None  # the host when the restore began
+    saved: Host | None = None  # the host when the restore began
     aside: Data | None = None  # the previous data, after they were moved
-    replaces: "tuple[int, tuple[Entry, ...]]" = (0, ())  # the token and the member list of the previous cluster
+    replaces: tuple[int, tuple[Entry, ...]] = (0, ())  # the token and the member list of the previous cluster
 
 
 class Host(NamedTuple):
@@ -118,13 +118,13 @@ class Cluster(NamedTuple):
         """Whether the cluster has quorum."""
         return bool(self.listed) and 2 * len(self.up) > len(self.voters)
 
-    def put(self, number: int, **changes: Any) -> "Cluster":
+    def put(self, number: int, **changes: Any) -> Cluster:
         """The cluster after a change of one host, and what etcd does then."""
         hosts = list(self.hosts)
         hosts[number - 1] = hosts[number - 1]._replace(**changes)
         return settled(self._replace(hosts=tuple(hosts)))
 
-    def launch(self, number: int, **changes: Any) -> "Cluster":
+    def launch(self, number: int, **changes: Any) -> Cluster:
         """The cluster after a start of this etcd."""
         return self.put(number, wanted=True, running=None, opened=False, **changes)
 

@@ -50,7 +50,7 @@ def _mutate_text(text: str, chance: random.Random) -> str:
             return text[:start] + chance.choice(TOKENS) + text[end:]
 
 
-def mutations(valid: AnyStr, count: int) -> Iterator[AnyStr]:
+def mutations[AnyStr: (bytes, str)](valid: AnyStr, count: int) -> Iterator[AnyStr]:
     """Yield copies of the input with one to three changes each. They are the same in every run."""
     chance = random.Random(1)  # noqa: S311
     mutate = _mutate_text if isinstance(valid, str) else _mutate_bytes
@@ -61,7 +61,7 @@ def mutations(valid: AnyStr, count: int) -> Iterator[AnyStr]:
         yield mutated
 
 
-def assert_no_traceback(
+def assert_no_traceback[AnyStr: (bytes, str)](
     parse: Callable[[AnyStr], object], valid: AnyStr, *errors: type[Exception], count: int = 300
 ) -> None:
     """Assert that `parse` accepts the valid input, and returns or raises one of `errors` for each mutation."""

@@ -79,7 +79,7 @@ def running(version: str, data: Path, name: str = "m1") -> Iterator[Running]:
             process.terminate()
 
 
-def wait_until_healthy(member: Running, process: "subprocess.Popen[Any]") -> None:
+def wait_until_healthy(member: Running, process: subprocess.Popen[Any]) -> None:
     until = time.monotonic() + 30
     while time.monotonic() < until:
         assert process.poll() is None, "etcd did not start"

@@ -85,7 +85,7 @@ def test_a_login_without_a_shell_is_reported_with_its_output(there: Path) -> Non
 class EndsAtOnce(asyncssh.SSHServer, asyncssh.SSHServerSession):
     """Its sessions end before the client can send a script, as with a fast host and a busy client."""
 
-    def session_requested(self) -> "EndsAtOnce":
+    def session_requested(self) -> EndsAtOnce:
         return self
 
     def connection_made(self, channel) -> None:

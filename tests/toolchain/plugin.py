@@ -76,7 +76,7 @@ class Plugin:
         if configure:
             self._call("Configure", provider_pb2.ConfigureRequest(acceptSecrets=True, acceptResources=True))
 
-    def __enter__(self) -> "Plugin":
+    def __enter__(self) -> Plugin:
         return self
 
     def __exit__(

@@ -34,7 +34,7 @@ class SshServer:
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever)
 
-    def __enter__(self) -> "SshServer":
+    def __enter__(self) -> SshServer:
         self._thread.start()
         self._server = self._await(self._listen())
         self.port = self._server.get_port()
@@ -88,7 +88,7 @@ class SshServer:
         self._server.close()
         await self._server.wait_closed()
 
-    async def _process(self, process: "asyncssh.SSHServerProcess[bytes]") -> None:
+    async def _process(self, process: asyncssh.SSHServerProcess[bytes]) -> None:
         self.environment = {str(name): str(value) for name, value in process.env.items()}
         await serve(process)
 

@@ -55,7 +55,7 @@ class Stack:
         """Replace the program of the stack."""
         (self.directory / "__main__.py").write_text(textwrap.dedent(source))
 
-    def start(self, *arguments: str) -> "subprocess.Popen[str]":
+    def start(self, *arguments: str) -> subprocess.Popen[str]:
         """Start a `pulumi` command."""
         return subprocess.Popen(
             ["pulumi", *arguments, "--non-interactive"],

@@ -76,9 +76,7 @@ class Machine:
         self.calls.write_text("")
         return sorted(map(str.strip, lines))
 
-    def ensure(
-        self, *first: Path, options: tuple[str, ...] = (), **variables: str
-    ) -> "subprocess.CompletedProcess[str]":
+    def ensure(self, *first: Path, options: tuple[str, ...] = (), **variables: str) -> subprocess.CompletedProcess[str]:
         path = ":".join(map(str, [*first, self.path]))
         script = self.checkout / "toolchain" / "ensure"
         environment = {"PATH": path, "HOME": str(self.home), **self.internet.environment, **variables}

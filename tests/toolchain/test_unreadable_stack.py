@@ -64,7 +64,7 @@ def environment(stack: Stack, **variables: str) -> dict[str, str]:
 class Terminal:
     """The user's side of the terminal in which a command runs."""
 
-    process: "subprocess.Popen[bytes]"
+    process: subprocess.Popen[bytes]
     keyboard: int
     screen: bytes = b""
 

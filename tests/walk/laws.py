@@ -32,7 +32,7 @@ class BrokenLawError(AssertionError):
     """The product has broken one of the four laws."""
 
 
-def check(before: World, after: World, outcome: "Outcome") -> None:
+def check(before: World, after: World, outcome: Outcome) -> None:
     for law in (
         a_refusal_changes_nothing,
         success_is_what_a_client_sees,
@@ -58,7 +58,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
             raise BrokenLawError(f"{message}\n{outcome.progress}")
 
 
-def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_refusal_changes_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then.
 
     The same applies to a run that has created a VM or made the final backup. But no run may then say that nothing
@@ -86,14 +86,14 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
         yield "law 1: the command was refused, and has changed the store"
 
 
-def a_command_that_only_reads_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_command_that_only_reads_changes_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     name = outcome.line[0]
     only_reads = name != "pulumi" and not load_command(name).changes_cluster
     if (only_reads or "--dry-run" in outcome.line) and (before.machines, before.nodes) != (after.machines, after.nodes):
         yield "law 1: the command only reads, and has changed a host"
 
 
-def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def destructive_advice_needs_proof(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     """A host that is switched off may have the newest data, so bringing it back comes first."""
     configured = [after.machines[name] for name in after.configuration.names if name not in after.given_up]
     is_unseen = any(not machine.is_accessible and machine.data for machine in configured)
@@ -105,7 +105,7 @@ def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -
         yield f"law 3: a host with data was not reached, but the first advice is: {outcome.fix[0]}"
 
 
-def working_files_are_kept(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def working_files_are_kept(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """A member that could start is not left on settings that etcd refuses, unless its rollback was prevented."""
     if outcome.code > 128 or before.shifts:
         return
@@ -116,13 +116,13 @@ def working_files_are_kept(before: World, after: World, outcome: "Outcome") -> I
             yield f"law 3: {name} had files that work, and now has settings that etcd refuses"
 
 
-def one_cluster_has_quorum(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def one_cluster_has_quorum(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """At no time do two clusters of one stack have quorum, unless the user was told that old members answer."""
     if after.most_quorums > max(1, before.quorums) and "still answer" not in outcome.progress:
         yield "law 3: two clusters of this stack had quorum"
 
 
-def a_member_that_votes_is_not_given_up(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_member_that_votes_is_not_given_up(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     """No option of `status` replaces it, or restores without it, unless the same option switches it off first."""
     for option in outcome.fix if outcome.line[0] == "status" else ():
         given_up, switched_off = set(), set()
@@ -140,7 +140,7 @@ def source_of(line: tuple[str, ...]) -> str:
     return line[line.index("--from") + 1] if "--from" in line else ""
 
 
-def a_restore_uses_its_source(before: World, _: World, outcome: "Outcome") -> Iterator[str]:
+def a_restore_uses_its_source(before: World, _: World, outcome: Outcome) -> Iterator[str]:
     """A restore that continues an unfinished one can only use the source of that one."""
     source = source_of(outcome.line)
     if outcome.line[0] != "restore" or outcome.code or not source or "--abort" in outcome.line:
@@ -151,7 +151,7 @@ def a_restore_uses_its_source(before: World, _: World, outcome: "Outcome") -> It
         yield f"law 2: the restore from {source} has succeeded with the data of {before.restore_source}"
 
 
-def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """The password of the store is deleted with the stack, and exists nowhere else."""
     if outcome.line != DESTROY:
         return
@@ -179,7 +179,7 @@ def _without_uploads(machine: Machine) -> Machine:
     return replace(machine, installed=frozenset(), backups=False, setup="", has_user=True, restore=restore)
 
 
-def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def success_is_what_a_client_sees(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     if outcome.code:
         return
     match outcome.line:
@@ -199,13 +199,13 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
         yield f"law 2: the command has succeeded, but a client cannot write at {', '.join(failing)}"
 
 
-def up_succeeds_only_if_a_write_does(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def up_succeeds_only_if_a_write_does(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     """Whatever it warns of. The rights of the client are a matter of the next law."""
     if outcome.line[:2] == ("pulumi", "up") and not outcome.code and not _accepting(after):
         yield "law 2: 'pulumi up' has succeeded, but the cluster takes no write"
 
 
-def a_content_status_survives_a_power_loss(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_content_status_survives_a_power_loss(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     if outcome.line[0] != "status" or outcome.code:
         return
     if after.stack.has_last_backup and not after.stack.last_backup:
@@ -225,11 +225,11 @@ def _accepting(world: World) -> list[str]:
     return [name for name in joined if not world.cluster_of(name).alarm and not world.machines[name].closed]
 
 
-def _has_warning(outcome: "Outcome") -> bool:
+def _has_warning(outcome: Outcome) -> bool:
     return "warning: " in outcome.progress
 
 
-def success_means_the_configured_rights(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def success_means_the_configured_rights(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """Commands know the configuration that the last `pulumi up` has recorded."""
     is_restored = outcome.line[0] == "restore" and "open the client port on" in outcome.progress
     is_claimed = outcome.line[0] == "status" or (outcome.line[:2] == ("pulumi", "up") and not _has_warning(outcome))
@@ -253,7 +253,7 @@ def success_means_the_configured_rights(before: World, after: World, outcome: "O
         yield f"law 2: the command has succeeded, but these users are left: {left}"
 
 
-def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def our_hand_never_makes_it_worse(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     kept = {name: machine for name, machine in before.machines.items() if name not in _given_up(before, outcome)}
     if lost := replace(before, machines=kept).writes - after.writes:
         yield f"law 3: the only copy of {len(lost)} writes was deleted"
@@ -265,14 +265,14 @@ def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome
         yield "law 3: the cluster served before the command, and does not serve after it"
 
 
-def a_content_status_means_ready_api_servers(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_content_status_means_ready_api_servers(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     servers = {name for name in after.configuration.clients if after.nodes[name].manifest}
     if outcome.line[0] == "status" and not outcome.code and after.previous == after.configuration:
         for name in sorted(servers.difference(working(after))):
             yield f"law 2: status has succeeded, but the API server on {name} does not work"
 
 
-def _may_lose_etcd(name: str, before: World, after: World, outcome: "Outcome") -> bool:
+def _may_lose_etcd(name: str, before: World, after: World, outcome: Outcome) -> bool:
     """Return whether a command may leave this client without etcd. If its host answers, the command must fail."""
     node = after.nodes[name]
     if outcome.line[0] == "restore" and (node.power != "on" or not node.manifest or "ca.crt" not in node.files):
@@ -287,7 +287,7 @@ def _may_lose_etcd(name: str, before: World, after: World, outcome: "Outcome") -
     return (is_revoked or is_denied or has_last_connections) and can_only_be_reported
 
 
-def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def no_client_is_locked_out(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """Also one whose host is unreachable."""
     if outcome.line == DESTROY:
         return
@@ -305,7 +305,7 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
             yield f"law 3: the API server on {name} has run through a restore"
 
 
-def a_revoked_ca_stays_revoked(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def a_revoked_ca_stays_revoked(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """No successful `pulumi up` makes a member trust a revoked client CA again."""
     if outcome.line[:2] != ("pulumi", "up") or outcome.code or not after.configuration.clients:
         return
@@ -318,7 +318,7 @@ def a_revoked_ca_stays_revoked(before: World, after: World, outcome: "Outcome") 
             yield f"law 3: {name} trusts a revoked CA again"
 
 
-def no_client_gets_revoked_files_back(before: World, after: World, _: "Outcome") -> Iterator[str]:
+def no_client_gets_revoked_files_back(before: World, after: World, _: Outcome) -> Iterator[str]:
     """A rollback to these files would keep the client locked out after it is repaired."""
     begun = after.stack.begun
     newest = f"g{begun.generation} "
@@ -328,7 +328,7 @@ def no_client_gets_revoked_files_back(before: World, after: World, _: "Outcome")
             yield f"law 3: the client on {name} has got its revoked certificate back"
 
 
-def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
+def no_endless_wait(_: World, __: World, outcome: Outcome) -> Iterator[str]:
     """In the model, everything that ends by itself has ended before a command looks."""
     if (
         outcome.line[0] == "status"
@@ -338,7 +338,7 @@ def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
         yield "law 4: the plan is to wait for something that does not end by itself"
 
 
-def _given_up(world: World, outcome: "Outcome") -> set[str]:
+def _given_up(world: World, outcome: Outcome) -> set[str]:
     """Return the hosts whose data this command may delete, according to today's configuration."""
     configuration = world.configuration
     if outcome.line == DESTROY and (configuration.vms or configuration.on_leave == "delete_data"):
@@ -352,7 +352,7 @@ def _served(world: World) -> set[int]:
     return {world.machines[name].data.cluster for name in world.serving}
 
 
-def _may_interrupt(before: World, after: World, outcome: "Outcome") -> bool:
+def _may_interrupt(before: World, after: World, outcome: Outcome) -> bool:
     """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
     if outcome.line == DESTROY:  # but members that this stack has not adopted are not its to stop
         return all(_is_own(before, name) for name in before.serving)

@@ -89,10 +89,10 @@ class Configuration(NamedTuple):
     def member(self, name: str) -> Declared | None:
         return next((member for member in self.members if member.name == name), None)
 
-    def with_member(self, member: Declared) -> "Configuration":
+    def with_member(self, member: Declared) -> Configuration:
         return self._replace(members=tuple(sorted([*self.without(member.name).members, member])))
 
-    def without(self, *names: str) -> "Configuration":
+    def without(self, *names: str) -> Configuration:
         members = tuple(member for member in self.members if member.name not in names)
         return self._replace(members=members, pause_after=min(self.pause_after, max(0, len(members) - 1) // 2))
 

@@ -31,7 +31,7 @@ class Users:
     def can_read(self, user: str, prefix: str) -> bool:
         return self.allows(user, f"read {prefix}") or self.allows(user, f"readwrite {prefix}")
 
-    def after(self, request: str, password: str = "") -> "Users":  # noqa: C901  a case for each request
+    def after(self, request: str, password: str = "") -> Users:  # noqa: C901  a case for each request
         """The users after this command of etcdctl; KeyError if etcd refuses it."""
         roles_of, passwords, is_enabled = dict(self.roles_of), dict(self.passwords), self.is_enabled
         permissions = {role: dict(ranges) for role, ranges in self.permissions.items()}

@@ -41,7 +41,7 @@ class Restore:
     begun: str = ""
     beside: Data | None = None
     undo: str = ""
-    saved: "Machine | None" = None  # the host when the restore began
+    saved: Machine | None = None  # the host when the restore began
     previous: Data | None = None  # its data, after they were moved aside
 
 
@@ -166,7 +166,7 @@ class Machine:
     def archive(self) -> None:
         self.archived, self.data = (*self.archived, *filter(None, [self.data])), None
 
-    def copy(self) -> "Machine":
+    def copy(self) -> Machine:
         return replace(self, restore=Restore())
 
 
@@ -293,7 +293,7 @@ class World:
         self.counted += 1
         return self.counted
 
-    def copy(self) -> "World":
+    def copy(self) -> World:
         return pickle.loads(pickle.dumps(self))  # noqa: S301
 
     def cluster_of(self, name: str) -> Cluster | None:

@@ -1,6 +1,6 @@
 module etcd-cluster/toolchain/plugins
 
-go 1.26.6
+go 1.27.0
 
 // gRPC, protobuf and golang.org/x have the versions of ../pulumi/go.mod, so Go compiles them only once.
 // Pulumi's SDK is older: the bridge and pulumi-go-provider do not compile with that of the engine.

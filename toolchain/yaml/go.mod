@@ -1,6 +1,6 @@
 module etcd-cluster/toolchain/yaml
 
-go 1.25.11
+go 1.27.0
 
 tool github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml
 

@@ -122,7 +122,7 @@ async def _read_log(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
     script = client_script("log", target, POD_LOGS=kubeadm.POD_LOGS, AGE=str(ceil(seconds) + SPARE))
     try:
         printed = await hosts.run(target.name, script, SPARE)
-    except (ScriptError, UnreachableError):
+    except ScriptError, UnreachableError:
         return ""  # the rollback must continue
     return "".join(f"\n  {line[:LONGEST_LOG_LINE]}" for line in printed.splitlines())
 

@@ -5,7 +5,6 @@ import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.cli.restore.options import RestoreOptions
@@ -40,8 +39,6 @@ from etcd_cluster.workflows.restore.prepare import (
 )
 from etcd_cluster.workflows.restore.result import RestoreOutcome
 from etcd_cluster.workflows.restore.start import prepare_or_continue
-
-Result = TypeVar("Result")
 
 
 def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
@@ -90,7 +87,7 @@ async def _check_and_begin(
     return await begin_restore(prepared, hosts)
 
 
-def _run_connected(
+def _run_connected[Result](
     options: RestoreOptions, desired: Desired, work: Callable[[Hosts], Awaitable[Result]]
 ) -> Result:
     """Run `work` on locked hosts, and disconnect, so that no host stays locked during a prompt."""

@@ -3,7 +3,7 @@
 import shutil
 from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError, HelpFormatter
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, override
 
 from etcd_cluster.cli.shared.catalog import MODULES, load_command
 from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
@@ -108,7 +108,8 @@ class ProgramParser(ArgumentParser):
         self.add_argument("--version", action="version", version=f"{PROGRAM} {VERSION}")
         self.add_argument("command", type=_command_name, metavar="COMMAND")
 
-    def format_help(self) -> str:
+    @override
+    def format_help(self, formatter: HelpFormatter | None = None) -> str:
         """Return the help text, which lists the user-facing commands grouped by task."""
         commands = [load_command(name) for name in MODULES]
         sections = [self.format_usage().rstrip(), DESCRIPTION]

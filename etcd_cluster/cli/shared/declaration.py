@@ -4,7 +4,7 @@ from argparse import ArgumentParser
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from enum import Enum, Flag, auto
-from typing import Generic, NamedTuple, Self, TypeVar
+from typing import NamedTuple, Self
 
 from etcd_cluster.common.command import Answer, CommandOptions, Spelling
 
@@ -80,11 +80,8 @@ class StackOption(NamedTuple):
     allows_stdin: bool = True  # the desired state can be piped in instead
 
 
-Options = TypeVar("Options", bound=CommandOptions)
-
-
 @dataclass(frozen=True, kw_only=True)
-class Subcommand(Generic[Options]):
+class Subcommand[Options: CommandOptions]:
     """The declaration of an `etcd-cluster` command. Each command module exports one as COMMAND."""
 
     name: str

@@ -24,7 +24,7 @@ ENDINGS = {RefusalError.exit_code: "was refused", StoppedError.exit_code: "was i
 class CommandRun:
     """The progress of the running command."""
 
-    desired: "Desired | None" = None  # None until the command has read a cluster
+    desired: Desired | None = None  # None until the command has read a cluster
     is_typed: bool = False  # run by a user rather than by Pulumi
     has_steps: bool = False  # at least one step has started
     done: list[str] = field(default_factory=list)  # the finished steps
@@ -53,7 +53,7 @@ def tracked_run() -> Iterator[CommandRun]:
         _RUN.reset(token)
 
 
-def note_cluster(options: CommandOptions, desired: "Desired") -> None:
+def note_cluster(options: CommandOptions, desired: Desired) -> None:
     """Remember `desired` for the health check at the end of the command, except in a dry run."""
     if (run := _RUN.get()) and not options.dry_run:
         run.desired = desired

@@ -5,7 +5,6 @@ from functools import partial
 
 from etcd_cluster.advice.actions import rebuild_action
 from etcd_cluster.advice.errors import InvalidInputError
-from etcd_cluster.cli.shared.declaration import Options
 from etcd_cluster.cli.shared.ending import note_cluster
 from etcd_cluster.common.command import CommandOptions
 from etcd_cluster.common.invocation import SUBJECT
@@ -21,7 +20,7 @@ from etcd_cluster.state.recorded import RolloutOutput
 from etcd_cluster.state.subject import cluster_to_name, is_in_program
 
 
-def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
+def read_input[Options: CommandOptions](options: Options, stdin: str) -> tuple[Options, Desired]:
     """Return the options, with member names spelled as configured, and the desired state.
 
     Read it from the --stack stack, or else from `stdin`, and remember the cluster for the commands

@@ -5,9 +5,8 @@ from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import Generic
 
-from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions, Options
+from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions
 from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.cli.shared.inputs import read_input
 from etcd_cluster.common.command import Answer, CommandOptions
@@ -23,11 +22,11 @@ from etcd_cluster.stack.silent_hosts import seconds_of_silence
 from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.state.desired import Desired
 
-Work = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
+type Work[Options] = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
 
 
 @dataclass(frozen=True, kw_only=True)
-class HostsAction(ABC, Generic[Options]):
+class HostsAction[Options: CommandOptions](ABC):
     """An action that reads the desired state, passes the gate, and connects to the hosts."""
 
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
@@ -78,7 +77,7 @@ class HostsAction(ABC, Generic[Options]):
 
 
 @dataclass(frozen=True)
-class OnHosts(HostsAction[Options]):
+class OnHosts[Options: CommandOptions](HostsAction[Options]):
     """An action that calls `work` with the desired state and connections to the hosts."""
 
     work: Work[Options]

@@ -51,7 +51,7 @@ def write_page(file: str, status: ClusterStatus) -> None:
 
 def _row_html(cells: tuple[str, ...]) -> str:
     name, *values = cells
-    others = "".join(map(_cell_html, COLUMNS[1:], values))
+    others = "".join(map(_cell_html, COLUMNS[1:], values, strict=True))
     return f'<tr><th scope="row">{escape(name)}</th>{others}</tr>'
 
 

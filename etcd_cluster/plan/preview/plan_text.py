@@ -14,7 +14,7 @@ class PlanText:
     steps: tuple[str, ...] = ()
     effect: str = ""
 
-    def after(self, first_steps: Sequence[str]) -> "PlanText":
+    def after(self, first_steps: Sequence[str]) -> PlanText:
         """Return a copy of the plan with `first_steps` prepended."""
         return PlanText((*first_steps, *self.steps), self.effect)
 

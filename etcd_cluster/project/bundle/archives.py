@@ -140,5 +140,5 @@ def _is_whole(file: Path, sha256: str) -> bool:
             while content.read(PART):
                 pass
             return content.tell() > 0
-    except (gzip.BadGzipFile, EOFError, zlib.error):
+    except gzip.BadGzipFile, EOFError, zlib.error:
         return False

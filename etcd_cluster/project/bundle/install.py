@@ -40,7 +40,7 @@ def own_platform() -> str:
 
 
 def own_python() -> str:
-    """Return the version of the running Python, such as 3.11."""
+    """Return the version of the running Python, such as 3.15."""
     return f"{sys.version_info.major}.{sys.version_info.minor}"
 
 

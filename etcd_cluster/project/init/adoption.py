@@ -155,7 +155,7 @@ def _add_hosts(addresses: Sequence[str], like: SurveyedHost, survey: Survey) -> 
     print_progress(f"the running cluster also has members on {', '.join(addresses)}")
     try:
         return survey.add_hosts(addresses, like.destination)
-    except (RefusalError, StoppedError):
+    except RefusalError, StoppedError:
         raise
     except OperationError as error:
         raise OperationError(f"{error}\n{NAME_HOSTS}") from None

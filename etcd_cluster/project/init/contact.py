@@ -4,7 +4,7 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator, Awaitable, Mapping, Sequence
 from contextlib import ExitStack, asynccontextmanager, suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from etcd_cluster.advice.errors import OperationError, UnreachableError
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
@@ -20,7 +20,6 @@ from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 ANSWER = 10.0  # seconds
 MARK = "etcd-cluster-connection"  # the login shell may print other lines
 
-T = TypeVar("T")
 Tunnel = asyncssh.SSHClientConnection | None
 
 
@@ -66,7 +65,7 @@ def _is_address(host: str) -> bool:
     return False
 
 
-async def gather_results(
+async def gather_results[T](
     work: Mapping[Destination, Awaitable[T]],
 ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
     """Await each host's task, and return the results and the UnreachableErrors, both by host."""
@@ -208,7 +207,7 @@ def bare_access(host: Destination) -> SshAccess:
 async def _addresses(hostname: str) -> list[str]:
     try:
         entries = await asyncio.get_running_loop().getaddrinfo(hostname, None)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         raise UnreachableError(hostname, "this name has no address") from None
     return list(dict.fromkeys(str(entry[4][0]) for entry in entries))
 

@@ -137,7 +137,7 @@ def _usable_key(file: Path) -> LoginKey | None:
 def _key_text(file: Path) -> str:
     try:
         return read_user_text(file)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

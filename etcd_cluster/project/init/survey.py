@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import zip_longest
-from typing import TypeVar
 
 from pydantic import SecretStr
 
@@ -41,8 +40,7 @@ SECONDS = 30.0  # for one script
 
 REJECTIONS = (FailureKind.REJECTED, FailureKind.REJECTED_WITH_CAUSE)
 KEY_FAILURES = (*REJECTIONS, FailureKind.UNUSABLE_KEY)
-T = TypeVar("T")
-Work = Callable[[FirstConnections, Destination], Awaitable[T]]
+type Work[T] = Callable[[FirstConnections, Destination], Awaitable[T]]
 
 
 def resolve_hosts(typed: Sequence[str]) -> list[Destination]:
@@ -176,14 +174,14 @@ class Survey:
             description=parse_description(printed),
         )
 
-    async def _on_hosts(
+    async def _on_hosts[T](
         self, hosts: Sequence[Destination], work: Work[T]
     ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
         async with self.connections(hosts) as connections:
             works = {host: work(connections, host) for host in hosts}
             return await gather_results(works)
 
-    async def _with_first_keys(
+    async def _with_first_keys[T](
         self, hosts: Sequence[Destination], work: Work[T]
     ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
         """Run `work` on each host with the first SSH key it accepts. Return results and errors."""

@@ -85,7 +85,7 @@ def with_external_etcd(text: str, endpoints: Sequence[str], paths: Mapping[str, 
     try:
         changed = _with_etcd(text, etcd)
         return changed if yaml.safe_load(changed) == {**document, "etcd": etcd} else None
-    except (yaml.YAMLError, RecursionError):  # such as an alias whose anchor was in `etcd`
+    except yaml.YAMLError, RecursionError:  # such as an alias whose anchor was in `etcd`
         return None
 
 

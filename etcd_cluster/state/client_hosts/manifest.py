@@ -139,7 +139,7 @@ def _mounts(manifest: str, real: Mapping[str, str]) -> Mounts:
 def _spec(manifest: str) -> yaml.Node | None:
     try:
         return _child(yaml.compose(manifest, Loader=yaml.SafeLoader), "spec")
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         raise ManifestError("is not one valid YAML document") from None
 
 

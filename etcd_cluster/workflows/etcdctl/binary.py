@@ -144,7 +144,7 @@ def _etcdctl_in(file: IO[bytes], release: ReleaseSpec) -> bytes:
                 is_program = entry.isfile() and entry.mode & 0o100
                 if is_program and PurePosixPath(entry.name).name == ETCDCTL:
                     return archive.extractfile(entry).read()  # type: ignore[union-attr]  # a file
-    except (tarfile.TarError, EOFError, zlib.error):
+    except tarfile.TarError, EOFError, zlib.error:
         pass  # a Debian package, or a damaged archive
     raise OperationError(f"{release.title} is not a tar archive with etcdctl")
 
@@ -154,7 +154,7 @@ def _require_runnable(program: Path, release: ReleaseSpec) -> None:
         subprocess.run(
             [program, "version"], capture_output=True, check=True, start_new_session=True
         )
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         raise OperationError(
             f"the etcdctl of {release.title} does not run on this machine"
         ) from None

@@ -45,7 +45,7 @@ class KeySelection:
         try:
             time = datetime.fromisoformat(self.typed_time)
             return time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC)
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return None
 
     @property

@@ -98,7 +98,7 @@ def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
         return str(head["cluster_id"]), list(reversed(entries.values()))
     except OSError as error:
         raise InvalidInputError(f"{path} cannot be read: {error.strerror}") from None
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise InvalidInputError(f"{path} is not a file that restore-keys has written") from None
 
 

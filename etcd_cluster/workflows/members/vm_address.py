@@ -19,7 +19,7 @@ def parse_vm_address(text: str) -> VmAddress | None:
     """Return the VM that the JSON `text` describes, or None if it describes none."""
     try:
         return VmAddress(**json.loads(text))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return None
 
 

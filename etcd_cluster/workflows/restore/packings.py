@@ -3,12 +3,12 @@
 import bz2
 import gzip
 import lzma
-import subprocess
 import tarfile
 import tempfile
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator, Sequence
+from compression import zstd
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from typing import IO, Any, NamedTuple, cast
@@ -24,6 +24,8 @@ HEAD = 32 << 20  # bytes of a packed file in an archive that are searched for a 
 MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
 # pzstd starts a file with a skippable frame.
 ZSTD_SKIPPABLE = tuple(bytes([first]) + b"\x2a\x4d\x18" for first in range(0x50, 0x60))
+# By default, zstd rejects the windows of more than 128 MiB that `zstd --long` writes.
+ZSTD_LONG: dict[int, int] = {zstd.DecompressionParameter.window_log_max: 31}
 # Offset and magic bytes. tar is first, because it starts with a file name that could match others.
 SIGNATURES: dict[str, tuple[int, bytes | tuple[bytes, ...]]] = {
     "tar": (257, b"ustar"),
@@ -43,6 +45,7 @@ FAULTS = (
     RuntimeError,  # a zip feature that Python does not support
     zlib.error,
     lzma.LZMAError,
+    zstd.ZstdError,
     tarfile.TarError,
     zipfile.BadZipFile,
 )
@@ -89,7 +92,7 @@ def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterat
         "gzip": gzip.open,
         "xz": lzma.open,
         "bzip2": bz2.open,
-        "zstd": _open_zstd,
+        "zstd": partial(zstd.open, options=ZSTD_LONG),
     }
     file.seek(0)
     if kind in streams:
@@ -100,33 +103,6 @@ def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterat
         name, opener = _find_snapshot(files, layers)
         with opener() as content:
             yield Unpacked(content, name, tuple(other for other, _ in files if other != name))
-
-
-@contextmanager
-def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
-    """Yield the content of a zstd file, using the zstd command, as Python needs 3.14 for this.
-
-    Without --long, zstd rejects windows larger than 128 MiB.
-    """
-    command = ["zstd", "--decompress", "--stdout", "--quiet", "--long=31"]
-    try:
-        process = subprocess.Popen(
-            command,
-            stdin=file,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.DEVNULL,
-            start_new_session=True,
-        )
-    except FileNotFoundError:
-        raise UnsupportedPackingError(
-            "it is packed with zstd, and the zstd command is not on PATH"
-        ) from None
-    with process:
-        content = cast("IO[bytes]", process.stdout)
-        yield content
-        was_read = not content.read(1)  # otherwise, zstd fails only because the pipe closes
-    if was_read and process.returncode:
-        raise EOFError(f"zstd exited with code {process.returncode}")
 
 
 @contextmanager

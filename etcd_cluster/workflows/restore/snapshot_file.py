@@ -230,7 +230,7 @@ def _damage_fix() -> Fix:
     )
 
 
-def _digest(file: IO[bytes], length: int) -> "hashlib._Hash":
+def _digest(file: IO[bytes], length: int) -> hashlib._Hash:
     digest = hashlib.sha256()
     for part in _read_parts(file, length):
         digest.update(part)

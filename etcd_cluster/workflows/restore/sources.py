@@ -113,7 +113,7 @@ async def deliver_snapshot(
 def _find_file(typed: str, desired: Desired) -> Path:
     try:
         path = Path(typed).expanduser()
-        # From Python 3.14 on, is_file() hides every error, also "Permission denied".
+        # is_file() hides every error, also "Permission denied".
         with suppress(FileNotFoundError, NotADirectoryError):
             if stat.S_ISREG(path.stat().st_mode):
                 return path

@@ -56,7 +56,7 @@ class Cluster:
     during_sleep: list[Callable[[], None]] = field(default_factory=list)
     seconds: float = 0
 
-    async def open_session(self, *_: object) -> "Cluster":
+    async def open_session(self, *_: object) -> Cluster:
         return self
 
     async def end(self) -> None:

@@ -156,8 +156,8 @@ def test_a_folder_with_files_of_the_user_is_refused(mirror: Mirror) -> None:
     [("Linux x86_64", "linux-amd64"), (" linux/aarch64", "linux-arm64"), ("macOS-x64", "darwin-amd64")],
 )
 def test_platform_and_python_are_understood_as_other_programs_print_them(typed: str, platform: str) -> None:
-    _, options = parse_arguments(["bundle", "--platform", typed, "--python", "Python 3.12.3"])
-    assert (options.platform, options.python) == (platform, "3.12")
+    _, options = parse_arguments(["bundle", "--platform", typed, "--python", "Python 3.15.3"])
+    assert (options.platform, options.python) == (platform, "3.15")
 
 
 def test_the_wheels_of_the_bundle_itself_are_no_source_and_stay(mirror: Mirror) -> None:

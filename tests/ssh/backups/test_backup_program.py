@@ -16,7 +16,7 @@ while :; do sleep 0.1; done
 """
 
 
-def started(tmp_path: Path, silence: int) -> tuple[Place, "subprocess.Popen[str]"]:
+def started(tmp_path: Path, silence: int) -> tuple[Place, subprocess.Popen[str]]:
     place = Place(tmp_path)
     place.upload("backup/bin/backup", PROGRAM)
     (place.root / "backup/bin/backup").chmod(0o755)

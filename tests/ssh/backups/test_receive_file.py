@@ -19,7 +19,7 @@ SUM = sha256(b"".join(PARTS)).hexdigest()
 
 
 @contextmanager
-def receiving(place: Place, silence: int = 30, **values: str) -> Iterator["subprocess.Popen[str]"]:
+def receiving(place: Place, silence: int = 30, **values: str) -> Iterator[subprocess.Popen[str]]:
     given = {"FILE": str(place.root / "restore/etcd.db"), "SIZE": "1", "SHA256": SUM, "SILENCE": str(silence)}
     text = Script("receive_file", place.values | given | values).shell_input
     pipe = subprocess.PIPE
@@ -37,7 +37,7 @@ def stream(one: IO[str] | None) -> IO[str]:
     return one
 
 
-def send(script: "subprocess.Popen[str]", part: bytes) -> str:
+def send(script: subprocess.Popen[str], part: bytes) -> str:
     """The first line of the answer."""
     stream(script.stdin).write(f"{base64.b64encode(part).decode()}\n")
     stream(script.stdin).flush()

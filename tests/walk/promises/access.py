@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     is_claimed = outcome.line[:2] == ("pulumi", "up") or outcome.line[0] == "status"
     if outcome.code or not is_claimed:
         return

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     applied = after.stack.applied
     if outcome.line[0] != "status" or outcome.code or applied is None:
         return

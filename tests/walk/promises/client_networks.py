@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     networks = list(map(ip_network, after.configuration.networks))
     if outcome.line[:2] != ("pulumi", "up") or outcome.code or not networks:
         return

@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(before: World, after: World, _: "Outcome") -> Iterator[str]:
+def check(before: World, after: World, _: Outcome) -> Iterator[str]:
     if before.configuration.on_leave == "delete_data":
         return
     for name in before.stack.members.keys() - before.stack.vms.keys():

@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     limit, names = after.configuration.pause_after, after.configuration.names
     if outcome.line[:2] != ("pulumi", "up") or outcome.code or not limit:
         return

@@ -23,7 +23,7 @@ PROMOTION = copy_with(FOLLOWING, healthy_for=timedelta(hours=HEALTHY_FOR))
 OWN = {"release": "3.4.0", SETTING: "other"}
 
 
-def check(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     staging = after.stack.staging
     if not staging.history or outcome.line[0] != "pulumi":
         return

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     if not before.configuration.protect_data or before.is_deletion_confirmed:
         return
     has_passed_checks = before.stack.applied and not (before.stack.client_files or before.stack.last_backup)

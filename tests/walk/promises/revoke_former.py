@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 
-def check(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     applied = before.stack.applied
     is_added = after.configuration.revoke and applied and not applied.revoke
     if outcome.line[:2] != ("pulumi", "up") or outcome.code or not is_added:

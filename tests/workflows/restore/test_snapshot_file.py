@@ -120,13 +120,9 @@ def test_unpacking_stops_at_the_free_space_of_the_hosts(pack: Callable[[bytes], 
         ),
         pytest.param(zipped(state=b"{}"), "it has no snapshot of etcd", id="none"),
         pytest.param(b"age-encryption.org/v1\n", "If it is encrypted, or packed with a tool other than", id="age"),
-        pytest.param(b"\x28\xb5\x2f\xfd", "the zstd command is not on PATH", id="zstd"),
     ],
 )
-def test_what_cannot_be_unpacked_is_left_to_the_user(
-    monkeypatch: pytest.MonkeyPatch, content: bytes, reason: str
-) -> None:
-    monkeypatch.setenv("PATH", "")
+def test_what_cannot_be_unpacked_is_left_to_the_user(content: bytes, reason: str) -> None:
     with pytest.raises(InvalidInputError, match=f"{reason}.*(\nU|, u)npack the file yourself"):
         read(content)
 

@@ -2,14 +2,11 @@
 
 from argparse import ArgumentTypeError
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from etcd_cluster.advice.errors import InvalidInputError
 from etcd_cluster.local.terminal import is_terminal
 from etcd_cluster.project.init.request import InitRequest
 from etcd_cluster.project.init.terminal import ask, tell
-
-T = TypeVar("T")
 
 
 def can_ask(request: InitRequest) -> bool:
@@ -35,7 +32,7 @@ def choose_one(
     return answer
 
 
-def ask_until_valid(question: str, parse: Callable[[str], T]) -> T:
+def ask_until_valid[T](question: str, parse: Callable[[str], T]) -> T:
     """Repeat the question until `parse` accepts the answer, and return the parsed value."""
     while True:
         try:
