@@ -156,6 +156,7 @@ def with_records(
     return copy_with(
         desired,
         known_cluster=rollout.cluster_id,
+        was_applied=bool(rollout.members),
         delivered=rollout.client_hosts,
         departed=departed_members(desired, cluster) if cluster else desired.departed,
         last_run=last_run,

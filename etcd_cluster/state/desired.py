@@ -256,6 +256,7 @@ class Desired(Record):
     # call it `founder`.
     token_prefix: str = Field(default="", validation_alias=AliasChoices("founder", "token_prefix"))
     known_cluster: str = ""  # the ID of the cluster that an earlier run of this stack bootstrapped
+    was_applied: bool = False  # the stack has recorded a finished rollout
     restored_cluster: str = ""  # the ID after a restore from a snapshot of `known_cluster`
     # The ID of the cluster to adopt, for as long as its members use their former certificates.
     adopt: str = ""

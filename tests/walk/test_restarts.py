@@ -3,6 +3,7 @@
 import pytest
 
 from etcd_cluster.plan import planner
+from etcd_cluster.plan.accounts import watches
 from tests.walk.accounts import change_users
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
@@ -10,7 +11,7 @@ from tests.walk.histories import assert_leads_out, cluster, configure, killed_wh
 from tests.walk.laws import BrokenLawError
 from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.vm_state import Hardware
-from tests.walk.world import World
+from tests.walk.world import Node, World
 
 
 def stops(world: World) -> dict[str, int]:
@@ -44,6 +45,14 @@ def test_the_walk_notices_a_watch_that_stays_open(monkeypatch: pytest.MonkeyPatc
 @pytest.mark.parametrize("keys", [{}, {"vms": Hardware()}, {"clients": CLIENT_HOSTS}], ids=["hosts", "VMs", "clients"])
 def test_a_new_cluster_with_users_restarts_nothing(keys: dict[str, object]) -> None:
     assert stops(cluster(authentication=True, **keys)) == stops(cluster(**keys))
+
+
+def test_the_first_client_hosts_do_not_make_an_empty_cluster_new(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = offboarding()
+    monkeypatch.setattr(watches, "FIRST_REVISION", 10**9)  # the clients of the walk always write
+    world.nodes = {name: Node() for name in CLIENT_HOSTS}
+    configure(world, clients=CLIENT_HOSTS)
+    assert restarted_by(world, *UP) == ["m1", "m2", "m3"]
 
 
 def test_a_role_that_is_lost_when_its_user_is_recreated_counts_as_revoked() -> None:

@@ -66,7 +66,7 @@ def is_unused(observation: Observation, desired: Desired) -> bool:
     The stack hands out client files after its first rollout, except to the clients' hosts.
     """
     # With client hosts, the stack knows the cluster's ID before that rollout.
-    is_first_rollout = not desired.known_cluster or (desired.declared and not desired.delivered)
+    is_first_rollout = not desired.known_cluster or (desired.declared and not desired.was_applied)
     has_keys = any(status.revision > FIRST_REVISION for status in observation.statuses.values())
     if desired.adopt or has_keys or not is_first_rollout:
         return False
