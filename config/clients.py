@@ -46,7 +46,8 @@ class ClientConfig(Strict):
         default=None,
         description="The password of a gateway client. If not set, the stack generates one. Set "
         "it as a secret: "
-        "`pulumi config set --secret --path 'etcd-cluster:clients.NAME.password'`.",
+        "`pulumi config set --secret --path 'etcd-cluster:clients.NAME.password'`. Changing it "
+        "restarts the members.",
     )
     hosts: Annotated[dict[ClientHostName, ClientHostConfig], Effect.LIVE] = Field(
         default={},

@@ -77,7 +77,8 @@ For each key, "edit" shows the most disruptive effect that changing it has on a 
 EFFECTS = {
     Effect.RUNS: "Affects only how this tool connects, checks, waits or decides. "
     "It changes no member itself, but can let a waiting change continue.",
-    Effect.LIVE: "The change is applied while all members keep running.",
+    Effect.LIVE: "The change is applied while all members keep running. They restart only if a "
+    "client [loses access](access.md#revoke-permissions).",
     Effect.RESTART: "The members restart, one at a time.",
     Effect.NEW_VM: "The VMs are replaced, one at a time. They keep their data.",
     Effect.REBUILD: "The member leaves, rejoins, and copies its data from the other members.",

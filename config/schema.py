@@ -115,7 +115,7 @@ class Configuration(Strict):
     open_firewall: Annotated[
         bool,
         Effect.LIVE,
-        Caution("firewalld and ufw lose their rules for etcd, and can block it", to="false"),
+        Caution("the rules for etcd in firewalld and ufw are no longer updated", to="false"),
     ] = Field(
         default=False,
         description="If `true`, `pulumi up` maintains rules in firewalld and ufw that let "

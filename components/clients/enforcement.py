@@ -1,11 +1,11 @@
-"""Refuses a limit or a removal of a client that etcd would not enforce."""
+"""Refuses a limit or a removal of a client that would not work as the user expects."""
 
 from etcd_cluster.advice.actions import GENERATION_KEY, UP, ByHand, RaiseKey, RevertKeys, SetKey
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.removed_clients import accepted_clients
-from etcd_cluster.config.rules.accounts import reserved_names
+from etcd_cluster.config.rules.accounts import is_kubernetes, reserved_names
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.accounts import PAGE
 from etcd_cluster.state.authorities import Rotation
@@ -30,6 +30,7 @@ def refuse_unenforced_access(spec: ClusterSpec, last: LastRun, phase: Rotation) 
     elif authentication:
         returning = (accepted & configured) - last.client_copies.keys()
         _refuse_taken_names(spec, sorted(returning))
+        _refuse_without_compaction(spec)
 
 
 def _refuse_without_authentication(spec: ClusterSpec, removed: list[str]) -> None:
@@ -72,3 +73,27 @@ def _refuse_taken_names(spec: ClusterSpec, returning: list[str]) -> None:
             RevertKeys(), RaiseKey(key=GENERATION_KEY), UP, when="the name must stay", note=note
         )
         raise messages.RefusedRunError(problem_with_fix(problem, [RENAME, rotate]))
+
+
+def _refuse_without_compaction(spec: ClusterSpec) -> None:
+    # Only the root role may compact. An API server without it keeps working, and only logs that.
+    accesses = {name: one.access for name, one in spec.clients.items() if is_kubernetes(name, one)}
+    are_limited = all(access and access.prefixes for access in accesses.values())
+    if not accesses or not are_limited or spec.etcd_settings.auto_compaction:
+        return
+    name = min(accesses)
+    problem = (
+        f"`access` limits {name} to prefixes, so its API servers cannot compact, "
+        "and the database would grow until it is full"
+    )
+    all_keys = SetKey(key=("clients", name, "access"), value="all")
+    compact = (
+        SetKey(key=("settings", "auto_compaction", key), value=value)
+        for key, value in (("mode", "periodic"), ("retention", "8h"))
+    )
+    note = "Start the API servers with --etcd-compaction-interval=0."
+    fix = [
+        fix_option(all_keys, UP),
+        fix_option(*compact, UP, when="the limit must stay", note=note),
+    ]
+    raise messages.RefusedRunError(problem_with_fix(problem, fix))

@@ -61,7 +61,10 @@ def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
     """Warn about the client directories that no client uses now. A renamed client keeps its own."""
     in_use = {client_and_host(place)[1] for place in now}
     if removed := [place for place in before if client_and_host(place)[1] not in in_use]:
-        reason = "they are not in the configuration any more, so no run renews them"
+        reason = (
+            "they are not in the configuration any more, so no run renews them. Their private "
+            "keys work until you rename or remove the client"
+        )
         messages.warn(files_stay_note(removed, reason))
 
 

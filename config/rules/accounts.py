@@ -79,38 +79,13 @@ def _name_violation(name: str, problem: str, draft: Draft) -> Violation:
     return Violation(key=key, value=name, problem=problem, fix="give the client another name")
 
 
-def check_compaction(draft: Draft) -> Iterator[Violation]:
-    """Check that `auto_compaction` is set if authentication restricts Kubernetes to prefixes.
-
-    Only the root role may compact. An API server without it keeps working and only logs the error.
-    """
-    if not has_valid(draft.settings, "auto_compaction"):
-        return
-    if not draft.authentication or draft.settings.auto_compaction:
-        return
-    clients = valid_entries(draft.clients, "access")
-    accesses = {name: one.access for name, one in clients.items() if _is_kubernetes(name, one)}
-    if any(access is None or access.all for access in accesses.values()):
-        return
-    for name, access in accesses.items():
-        if access and access.prefixes:
-            yield _violation(
-                name,
-                "access",
-                "limits Kubernetes to prefixes, so its API server cannot compact, "
-                "and the database grows until it is full",
-                "write `access: all`. Or set settings.auto_compaction, "
-                "and start the API servers with --etcd-compaction-interval=0",
-            )
-
-
 def check_gateway(draft: Draft) -> Iterator[Violation]:
     """Check that neither admin nor a Kubernetes client sets `gateway`.
 
     A gateway client's certificate has no common name, but etcdctl and API servers need one.
     """
     for name, client in valid_entries(draft.clients, "gateway").items():
-        if client.gateway and (name == ADMIN or _is_kubernetes(name, client)):
+        if client.gateway and (name == ADMIN or is_kubernetes(name, client)):
             problem = "removes the common name from a certificate that needs it to log in"
             fix = "remove this key, and declare another client for the gateway"
             yield _violation(name, "gateway", problem, fix)
@@ -137,7 +112,8 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
             )
 
 
-def _is_kubernetes(name: str, client: ClientConfig) -> bool:
+def is_kubernetes(name: str, client: ClientConfig) -> bool:
+    """Return whether the client stands for the API servers of a Kubernetes cluster."""
     return name == KUBERNETES_CLIENT or (has_valid(client, "kind") and client.kind == "kubeadm")
 
 
@@ -149,7 +125,6 @@ RULES = (
     check_access,
     check_client_names,
     check_distinct_clients,
-    check_compaction,
     check_gateway,
     check_passwords,
 )

@@ -10,7 +10,12 @@ from collections.abc import Collection, Iterator
 from etcd_cluster.advice.actions import UP, Command
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.plan.accounts.steps import EnableAuthentication, RecreateUser, TakeRights
+from etcd_cluster.plan.accounts.steps import (
+    ChangePassword,
+    EnableAuthentication,
+    RecreateUser,
+    TakeRights,
+)
 from etcd_cluster.plan.client_hosts.order import first_place
 from etcd_cluster.plan.links import unless_links_block
 from etcd_cluster.plan.refusals import comma_list
@@ -84,7 +89,7 @@ def _leaves_watches(step: Step) -> bool:
     """Return whether a watch that is open during this step can be one that etcd then denies."""
     if isinstance(step, TakeRights):
         return step.ends_reading
-    return isinstance(step, EnableAuthentication)
+    return isinstance(step, EnableAuthentication | ChangePassword)
 
 
 def _may_revoke(step: Step) -> bool:

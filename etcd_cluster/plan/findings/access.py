@@ -4,7 +4,7 @@ import re
 import shlex
 from collections.abc import Iterator
 
-from etcd_cluster.advice.actions import REPLACE_ADOPTED, UP, ByHand, Command, OnHost
+from etcd_cluster.advice.actions import REPLACE_ADOPTED, UP, ByHand, Command, OnHost, SetKey
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.config.rules.accounts import reserved_names
@@ -44,6 +44,10 @@ def access_findings(observation: Observation, desired: Desired) -> Iterator[Clus
     observed = observation.authentication
     if observed and not is_managed and (observed.is_enabled or observed.is_denied):
         yield ClusterFinding(kind="authentication", message=UNMANAGED)
+    elif not is_managed and desired.last_run and (removed := desired.last_run.removed_clients):
+        message = f"these removed clients can still use all keys: {', '.join(removed)} ({PAGE})"
+        turn_on = fix_option(SetKey(key=("authentication",), value="true"), UP)
+        yield ClusterFinding(kind="authentication", message=message, fix=(turn_on,))
     yield from _unknown_users(observed, desired)
 
 

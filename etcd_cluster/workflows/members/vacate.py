@@ -196,7 +196,10 @@ def _other_machine_warning(name: str) -> str:
 def _left_behind_warning(
     error: UnreachableError | ScriptError, desired: Desired, *, when: str
 ) -> str:
-    left = f"etcd was not uninstalled from this host, which still has the keys of {error.name}"
+    left = (
+        f"etcd was not uninstalled from this host, which still has the keys of {error.name}. "
+        "They give access to all data until the CAs are rotated"
+    )
     problem = paragraphs([error.problem, left])
     return problem_with_fix(
         problem, [uninstall.uninstall_by_hand_option(error.name, desired, when)]

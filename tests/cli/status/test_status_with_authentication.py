@@ -1,5 +1,7 @@
 """`status` compares etcd's authentication and its users with the configuration."""
 
+from datetime import timedelta
+
 import pytest
 
 from etcd_cluster.advice.actions import UP
@@ -8,6 +10,7 @@ from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe import inspection
 from etcd_cluster.state.accounts import UNLOCK, Accounts
+from etcd_cluster.state.desired import LastRunFacts
 from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import file_set
 from tests.helpers.users import ROLES, USERS, situation
@@ -22,6 +25,15 @@ def test_users_that_match_the_configuration_are_as_desired() -> None:
     assert status.as_desired
     assert "authentication is on\n" in wide_table(status)
     assert "watch" not in wide_table(status)
+
+
+@pytest.mark.parametrize("key", [None, False])
+def test_a_removed_client_that_keeps_all_keys_is_reported_unless_the_user_chose_that(*, key: bool | None) -> None:
+    seen, desired = situation(is_enabled=False, authentication=key)
+    periods = {"renew_clients": timedelta(), "renew_authorities": timedelta()}
+    last = LastRunFacts(clients={}, client_copies={}, removed_clients=("old",), risks=(), **periods)
+    shown = wide_table(status_of(seen, copy_with(desired, last_run=last), "authentication off\n"))
+    assert ("these removed clients can still use all keys: old" in shown) == (key is None)
 
 
 @pytest.mark.parametrize("roles", [None, (), ("nothing",)])

@@ -71,3 +71,14 @@ def test_the_default_refuses_a_client_with_a_name_that_members_use(name: str) ->
     with pytest.raises(pulumi.RunError, match=f"the name of the client {name} is"):
         run_with(NEW, {name: {}})
     run_with(NEW, {name: {}}, authentication=False)
+
+
+def test_a_limit_on_kubernetes_needs_a_cluster_that_compacts_by_itself() -> None:
+    limited = {"app": {}, "apiserver": {"access": {"write": ["/registry/"]}}}
+    with pytest.raises(pulumi.RunError, match=r"(?s)API servers cannot compact.*access all.*retention 8h"):
+        run_with(EXISTING, limited, authentication=True)
+    run_with(EXISTING, limited, authentication=False)
+    run_with(EXISTING, limited | {"apiserver": {"access": "all"}}, authentication=True)
+    compaction = {"auto_compaction": {"mode": "periodic", "retention": "8h"}}
+    run_with(EXISTING, limited, authentication=True, settings=compaction)
+    run_with(NEW, limited, authentication=True)

@@ -249,7 +249,9 @@ def test_a_client_with_hosts_can_log_in_after_each_change_of_its_password(tmp_pa
         machines.run("m2", "rm /root/bad")
         stack.configure({"settings": {"log_level": "warn"}})
         printed = stack.up()
-        assert printed.rindex("s  restart m") < printed.rindex("s  set the password of patroni")
+        before_password, _, after_password = printed.rpartition("s  set the password of patroni")
+        assert "s  restart m" in before_password
+        assert "restart m1 (to close open watches)" in after_password
         assert passwords() == ["s3cond"] * 2
 
         stack.configure({"clients": CLIENTS | {"patroni": patroni | {"gateway": False}}})

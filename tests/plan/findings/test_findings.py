@@ -167,7 +167,8 @@ def test_a_certificate_is_due_within_its_time_for_renewal(name: str, keys: dict,
 
     def found(days: int) -> list[tuple[str, str]]:
         seen = inspected(certificates={name: datetime.fromtimestamp(NOW, UTC) + timedelta(days=days)})
-        return [(one.kind, one.fix[0].actions[0].action) for one in findings(seen, wanted)]
+        others = [one for one in findings(seen, wanted) if one.kind != "rotation"]
+        return [(one.kind, one.fix[0].actions[0].action) for one in others]
 
     assert (found(29), found(31)) == ([("due", action)], [])
 
