@@ -51,7 +51,7 @@ def test_a_new_password_closes_the_watches_that_the_previous_one_has_opened(worl
     set_password("second")
     done = command(world, *UP)
     assert (done.code, in_etcd_and_on_host(world)) == (0, ("second", "second"))
-    assert done.progress.partition("set the password of db")[2].count("(to close open watches)") == 3
+    assert done.progress.rpartition("s  set the password of db")[2].count("(to close open watches)") == 3
 
 
 def test_etcd_and_the_host_get_the_previous_password_back_after_a_failed_check(world: World, set_password) -> None:

@@ -194,7 +194,7 @@ def test_an_abort_returns_no_data_after_a_host_has_failed_on_the_way(monkeypatch
 
 def test_an_unfinished_restore_does_not_turn_off_the_configured_authentication() -> None:
     refused = without_change(unfinished(authentication=True), *FROM_M1, "--disable-auth")
-    assert "--disable-auth contradicts `authentication: true`" in refused.message
+    assert "--disable-auth contradicts the configuration, which has authentication on" in refused.message
 
 
 def test_a_restore_that_most_hosts_have_lost_can_only_be_aborted() -> None:

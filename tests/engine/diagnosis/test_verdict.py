@@ -56,11 +56,11 @@ def test_strict_fails_for_edits_and_for_the_warnings_of_up(cluster: Stack) -> No
     cluster.file.write_text(f"{sound}\n\t: [")
     assert "cannot be read" in printed(cluster, 4, "status", "--strict")
     cluster.file.write_text(sound)
-    cluster.configure({"clients": {"app": {}}, "certificates": {"clients": []}, "allow": []})
+    cluster.configure({"allow": []})
     assert "pending configuration edits" in printed(cluster, 4, "status", "--strict")
     end = cluster.up().rpartition("what_was_done")[2]
     assert re.search(r'"Attention: [^"]*" => "Attention: Read the warnings under Diagnostics', end), end
-    assert "auto_compaction is not set" in printed(cluster, 4, "status", "--strict")
+    assert "has no backups" in printed(cluster, 4, "status", "--strict")
     cluster.file.write_text(sound)
     cluster.up()
 

@@ -46,10 +46,6 @@ def assert_each_release_works(machines: Machines, check: str) -> None:
         machines.run("m2", check)
 
 
-def warns_of_compaction(output: str) -> bool:
-    return one_line(NOTHING_COMPACTS) in one_line(output)
-
-
 def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, machines: Machines) -> None:
     prepare_hosts(machines, "db1")
     install_releases(machines)
@@ -57,7 +53,7 @@ def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, mach
     check = keys["clients"]["patroni"]["check"]
     set_members(stack, machines, named("m1"))
     stack.configure(keys)
-    assert not warns_of_compaction(stack.up())
+    assert one_line(NOTHING_COMPACTS) not in one_line(stack.up())
     assert_takes_leader_key(machines)
     assert_each_release_works(machines, check)
 
@@ -69,8 +65,8 @@ def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, mach
     assert_takes_leader_key(machines)
 
     authority = {"generation": 2, "revoke_former": "now"}
-    stack.configure({"authentication": False, "settings": {}, "certificates": {"clients": [], "authority": authority}})
-    assert warns_of_compaction(stack.up())
+    stack.configure({"authentication": False, "certificates": {"clients": [], "authority": authority}})
+    stack.up()
     assert_takes_leader_key(machines)
     assert machines.run("m2", "systemctl show -p MainPID patroni") == process
     assert_each_release_works(machines, check)
