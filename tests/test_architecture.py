@@ -175,9 +175,8 @@ def foreign_private_attributes(tree: ast.Module) -> set[str]:
     private = [node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and re.match("_[^_]", node.attr)]
     own = {node.attr for node in private if ast.unparse(node.value) in {"self", "cls", "super()"}}
     own |= {node.name for node in ast.walk(tree) if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
-    return (
-        {node.attr for node in private} - own - {"_asdict", "_make", "_replace", "_exit", "_Hash"}
-    )  # public in Python
+    public_in_python = {"_asdict", "_make", "_replace", "_exit", "_Hash"}
+    return {node.attr for node in private} - own - public_in_python
 
 
 def uses_inside_of_sdk(path: Path) -> bool:

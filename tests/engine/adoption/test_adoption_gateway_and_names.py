@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers import access, patroni
@@ -62,7 +63,7 @@ def follow_the_advice_on_authentication(machines: Machines, folder: Path) -> Non
         former.former_etcdctl(machines, f"--user root:secret {arguments}")
     former.init(machines, folder / "granted", "m1")
     [written] = (folder / "granted").glob("Pulumi.*.yaml")
-    assert "etcd-cluster:authentication: true" in written.read_text()
+    assert yaml.safe_load(written.read_text())["config"]["etcd-cluster:authentication"] == "true"
     former.former_etcdctl(machines, "auth disable")
 
 
