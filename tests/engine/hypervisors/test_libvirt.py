@@ -311,7 +311,8 @@ def test_the_vm_of_each_release_previews_without_a_replacement(commit: str, tmp_
     stack.forget()
     has_reserved_address = [*VERSIONS].index(commit) >= [*VERSIONS].index(V0_6_0)
     assert ("old-m1-address create" in preview) == (not has_reserved_address)
-    assert re.findall(r"\d+ to (?:replace|delete)", preview) == []
+    replaced = re.findall(r"^ (?:\+-|-\+|- ) +\S+ (\S+) (?:replace|delete)", preview, re.MULTILINE)
+    assert [name for name in replaced if not name.endswith("-certificate")] == []  # they get the CA's lifetime
     assert "hypervisor lab" not in preview  # a new VM would get a warning for its name servers
 
 

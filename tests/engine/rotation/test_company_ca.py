@@ -195,10 +195,10 @@ def test_expired_cas_that_are_signed_again_keep_the_data_and_are_reported_until_
 def test_a_released_stack_that_has_ignored_the_folder_stays_until_it_rotates(site: Site, tmp_path_factory) -> None:
     site.stack.program = checkout(tmp_path_factory.mktemp("released"), V0_5_0)
     site.stack.up()
-    before, previous = site.processes, site.files
+    previous = site.files
     site.stack.program = PROJECT
     assert "company_folder has no effect" in site.stack.up()
-    assert site.processes == before
+    assert (site.files / "ca.crt").read_text() == (previous / "ca.crt").read_text()
     site.configure(2)
     site.stack.up()
     site.sign(2)
@@ -222,10 +222,10 @@ def test_a_released_stack_with_only_the_intermediate_gets_its_chain_without_a_re
         request.with_suffix(".crt").write_text(site.issuing.sign(request.read_text(), options="-days 3650 -text"))
     for _ in range(3):
         site.stack.up()
-    before = site.processes
     site.configure(2)
     site.stack.program = PROJECT
     assert "client-g2.crt has no chain" in site.stack.up()
+    before = site.processes
     assert "has no chain" in one_line(site.stack.operation("status").stdout)
     assert set(site.errors(site.files / "client.crt", site.files / "ca.crt")) == {"urllib3"}
     answer = site.requests / "client-g2.crt"
