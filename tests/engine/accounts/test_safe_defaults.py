@@ -13,6 +13,7 @@ import pytest
 from tests.engine.conftest import Machines, made
 from tests.engine.helpers.access import etcdctl, files_of, rights_of, urls
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 CLIENTS = {"calico": {"access": {"write": ["/calico/"]}}}
 
@@ -46,6 +47,15 @@ def test_a_limit_holds_and_the_cluster_can_be_left_alone(stack: Stack, machines:
     assert 'auto-compaction-retention: "28800s"' in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
     backlog = machines.run("m1", "ss -Hltn 'sport = 2379'").split()[2]
     assert backlog == machines.run("m1", "cat /proc/sys/net/core/somaxconn").strip()
+
+
+def test_an_empty_list_of_networks_is_refused_with_both_meanings(stack: Stack) -> None:
+    sound = stack.file.read_text()
+    stack.configure({"client_networks": []})
+    refused = one_line(stack.failed_up())
+    stack.file.write_text(sound)
+    assert re.search(r"client_networks.*(?i:remove).*", refused), refused
+    assert "127.0.0.1/32" in refused
 
 
 def test_a_user_that_somebody_added_fails_the_strict_status_until_it_is_deleted(

@@ -82,7 +82,10 @@ def test_operators_with_different_keys_share_a_stack(operators: list[Operator], 
         entries = (f"Host db{n}\n HostName {one}\n IdentityFile ~/.ssh/work\n" for n, one in enumerate(addresses))
         (bob.home / ".ssh/config").write_text("".join(entries))
 
-        ana.succeed(f"{INIT} {' '.join(f'root@{address}' for address in addresses)} && {UP}")
+        init = f"{INIT} {' '.join(f'root@{address}' for address in addresses)}"
+        refused = ana.run(f"PULUMI_CONFIG_PASSPHRASE= {init}")
+        assert (refused.code, "PULUMI_CONFIG_PASSPHRASE is empty" in one_line(refused.text)) == (3, True), refused.text
+        ana.succeed(f"{init} && {UP}")
         assert "secure:" not in (ana.home / "etcd/Pulumi.own-keys.yaml").read_text()
         bob.clone(ana)
         bob.succeed(f"{UNCHANGED} && etcd-cluster status --stack own-keys")
