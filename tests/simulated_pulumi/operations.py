@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-from tests.simulated_pulumi.providers import KilledError, OperationFailedError
+from tests.simulated_pulumi.providers import KilledError, OperationFailedError, WaitingError
 
 
 class Operation(NamedTuple):
@@ -15,6 +15,12 @@ class Operation(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.verb} {self.name}"
+
+
+class Started(NamedTuple):
+    operation: Operation
+    effect: Callable[[], object]
+    result: asyncio.Future
 
 
 # Chooses the next of the operations that run at the same time, such as `random.choice`.
@@ -30,24 +36,37 @@ class Operations:
     order: Order = OLDEST_FIRST
     killed_after: int | None = None  # operations
     done: list[Operation] = field(default_factory=list)
-    _started: list[tuple[Operation, Callable[[], object], asyncio.Future]] = field(default_factory=list)
+    _started: list[Started] = field(default_factory=list)
+    _waiting: list[tuple[Started, WaitingError]] = field(default_factory=list)
 
     async def run[Result](self, operation: Operation, effect: Callable[[], Result]) -> Result:
         result: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        self._started.append((operation, effect, result))
+        self._started.append(Started(operation, effect, result))
         return await result
 
     def finish_one(self) -> bool:
         """Let one operation take effect, and return False if none has started."""
         if not self._started:
-            return False
+            return self._give_up_waiting()
         if len(self.done) == self.killed_after:
             raise KilledError
-        started = [operation for operation, *_ in self._started]
-        operation, effect, result = self._started.pop(started.index(self.order(started)))
+        operations = [one.operation for one in self._started]
+        started = self._started.pop(operations.index(self.order(operations)))
         try:
-            result.set_result(effect())
-            self.done.append(operation)
+            started.result.set_result(started.effect())
+        except WaitingError as error:
+            self._waiting.append((started, error))
         except OperationFailedError as error:
-            result.set_exception(error)
+            started.result.set_exception(error)
+        else:
+            self.done.append(started.operation)
+            self._started += [one for one, _ in self._waiting]
+            self._waiting.clear()
+        return True
+
+    def _give_up_waiting(self) -> bool:
+        if not self._waiting:
+            return False
+        started, error = self._waiting.pop(0)
+        started.result.set_exception(error)
         return True

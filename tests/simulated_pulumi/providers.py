@@ -13,6 +13,10 @@ class OperationFailedError(Exception):
     """An operation of a provider, or a hook, has failed. Pulumi shows the message."""
 
 
+class WaitingError(OperationFailedError):
+    """The operation waits for another one. It is tried again after each, and fails if none is left."""
+
+
 class KilledError(BaseException):
     """Pulumi is killed. The state stays as it was last saved, and no more code of the run has any effect."""
 

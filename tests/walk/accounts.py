@@ -72,7 +72,8 @@ class AccountScripts:
                 for (key, end), kind in ranges.items()
             ]
             lines.append(("role", json.dumps({"perm": listed}), role))
-        for name, password in map(str.split, self["LOGINS"].splitlines() if users.is_enabled else ()):
+        for login in self["LOGINS"].splitlines() if users.is_enabled else ():
+            name, _, password = login.partition(" ")
             if (present := users.passwords.get(name)) is not None:
                 error = "authentication failed" + ("" if present else ", password was given for no password user")
                 lines.append(("login", "", name) if present == password else ("login failed", error, name))

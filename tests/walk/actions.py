@@ -3,7 +3,6 @@
 `work` returns None if the action is impossible in this world: a lost host does not come back.
 """
 
-import base64
 import hashlib
 import re
 from collections.abc import Callable, Iterable
@@ -43,7 +42,7 @@ from tests.walk.etcd import BUG, REFUSED, is_fragile
 from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, can_come_back, lose_state, write_successor
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import save_snapshot
-from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared
+from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared, key_number
 from tests.walk.users import CLIENT
 from tests.walk.vm_engine import new_world, refresh, unprotect
 from tests.walk.world import FRAGILE_RELEASES, Machine, Restore, World
@@ -464,7 +463,7 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
         case ["members", name, "rebuild"]:
             return now.with_member(now.member(name)._replace(rebuild=int(named.value))) if now.member(name) else now
         case ["members", name, "host_key"]:
-            key = int(base64.b64decode(named.value.split()[1]).partition(f"{name}-".encode())[2])
+            key = key_number(name, named.value)
             return now.with_member((now.member(name) or Declared(name))._replace(key=key))
         case ["certificates", "authority", "generation"]:
             return now._replace(generation=int(named.value))

@@ -27,6 +27,8 @@ from tests.walk.etcd import write
 from tests.walk.hosts import Run
 from tests.walk.laws import DESTROY
 from tests.walk.layout import check_once, check_output
+from tests.walk.program.runs import run_pulumi
+from tests.walk.program.state import ProgramStack
 from tests.walk.recovery_folder import recovery_folder
 from tests.walk.stack import file_set
 from tests.walk.states import seen_states, state_of
@@ -99,6 +101,9 @@ def _outcome(run: Run, line: Line) -> Outcome:
 
 
 def _answer(run: Run, line: Line) -> Outcome:
+    if line[0] == "pulumi" and isinstance(run.world.stack, ProgramStack):
+        run_pulumi(run, *line[1:])
+        return Outcome(line, 0)
     if line == DESTROY:
         run.verb = run.world.deleting_verb
         Destroy(run).delete_all()

@@ -48,7 +48,7 @@ def _configured(*_: object) -> ClusterSpec:
     return _spec(Configuration(configuration.members, configuration.version, **keys, **clients))
 
 
-def _connections(targets, *_: object, **__: object) -> Connections:
+def connections(targets, *_: object, **__: object) -> Connections:
     return Connections(runs[-1], targets)
 
 
@@ -86,18 +86,19 @@ def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
 
 
 def _process(*arguments: str) -> SimpleNamespace:
-    return SimpleNamespace(cmdline=lambda: arguments, create_time=float, terminal=lambda: None)
+    return SimpleNamespace(cmdline=lambda: arguments, create_time=lambda: runs[-1].started_at, terminal=lambda: None)
 
 
 @contextmanager
-def started_by_pulumi() -> Iterator[None]:
-    """In this context, a command finds Pulumi among its parent processes. Otherwise it was typed."""
-    _parents[:] = [_process(PLUGIN, "127.0.0.1:1"), _process("pulumi", runs[-1].verb)]
+def started_by_pulumi(*, is_command: bool = True) -> Iterator[None]:
+    """In this context, a command or the program finds Pulumi among its parent processes. Otherwise it was typed."""
+    outside = [*_parents]
+    _parents[:] = [*[_process(PLUGIN, "127.0.0.1:1")] * is_command, _process("pulumi", runs[-1].verb)]
     current_run.cache_clear()
     try:
         yield
     finally:
-        _parents.clear()
+        _parents[:] = outside
         current_run.cache_clear()
 
 
@@ -111,15 +112,15 @@ async def _at_once(function, *arguments: object) -> object:
 
 STAND_INS = {
     "etcd_cluster.components.bridge.probe:preview": _preview,
-    "etcd_cluster.apply.members.departures:Connections": _connections,
+    "etcd_cluster.apply.members.departures:Connections": connections,
     "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
-    "etcd_cluster.workflows.members.vacate:Connections": _connections,
-    "etcd_cluster.workflows.destroy.check_logins:Connections": _connections,
-    "etcd_cluster.cli.preflight.checks:Connections": _connections,
-    "etcd_cluster.cli.shared.verdict:Connections": _connections,
-    "etcd_cluster.components.bridge.probe:Connections": _connections,
-    "etcd_cluster.cli.shared.on_hosts:Connections": _connections,
-    "etcd_cluster.cli.restore.command:Connections": _connections,
+    "etcd_cluster.workflows.members.vacate:Connections": connections,
+    "etcd_cluster.workflows.destroy.check_logins:Connections": connections,
+    "etcd_cluster.cli.preflight.checks:Connections": connections,
+    "etcd_cluster.cli.shared.verdict:Connections": connections,
+    "etcd_cluster.components.bridge.probe:Connections": connections,
+    "etcd_cluster.cli.shared.on_hosts:Connections": connections,
+    "etcd_cluster.cli.restore.command:Connections": connections,
     "etcd_cluster.workflows.restore.prepare:read_on_host": _contents,
     "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
     "etcd_cluster.stack.current_config:read_without_secrets": lambda *_, **__: written(runs[-1].world.configuration),

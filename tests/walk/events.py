@@ -115,7 +115,7 @@ def a_rollout_is_killed(world: World, random: Random) -> None:
 
 
 def an_adoption_is_killed(world: World, random: Random) -> None:
-    if (cluster_id := world.stack.cluster_id) and not world.configuration.vms:
+    if (cluster_id := world.stack.cluster_id) and not world.configuration.vms and isinstance(world.stack, Stack):
         lose_state(world)
         world.configuration = world.configuration._replace(adopt=cluster_id)
         world.history.append("the state is lost, and a new stack adopts the cluster")
@@ -343,7 +343,7 @@ def lose_state(world: World) -> None:
     for member in world.configuration.members:  # no run would give up the previous host
         if member.key == world.successors.pop(member.name, None):
             world.configuration = world.configuration.with_member(member._replace(key=world.machines[member.name].key))
-    world.stack, world.previous = Stack(world.stack.authority + 1), None
+    world.stack, world.previous = type(world.stack)(world.stack.authority + 1), None
     world.configuration = world.configuration._replace(adopt="", replace=False)
     world.before_edit = {}
 

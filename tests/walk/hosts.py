@@ -29,6 +29,7 @@ class Run:
     now: float = 0.0
     is_killed: bool = False
     verb: str = "up"  # if Pulumi runs it
+    started_at: float = 0.0  # when that process began; 0: its commands share no notes
     processes: int = 0  # that Pulumi has started for its resources
     has_shifted: bool = False
 
@@ -77,6 +78,9 @@ class Connections:
 
     async def __aexit__(self, *_: object) -> None:
         """No connection has to be closed."""
+
+    def hand_over(self) -> None:
+        """No connection is worth keeping."""
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -12,6 +12,7 @@ from etcd_cluster.state.desired import FileSet
 from etcd_cluster.state.inventory import MISSING_USER
 from tests.helpers.desired_states import etcd
 from tests.helpers.machines import printed
+from tests.walk.contents import names_of
 from tests.walk.etcd import awaits_restore, minor
 from tests.walk.stack import GIB, served_names
 from tests.walk.world import Cluster, Machine, World
@@ -26,6 +27,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     has_data = machine.data and not machine.is_unlinked
     had_data = restore.saved is not None and restore.saved.data is not None
     missing = [f"/opt/etcd/{store}" for store in stores if store not in machine.installed]
+    recent = map(names_of, machine.file_sets) if machine.restarts else ()
     values = {
         "clock": str(CLOCK),
         "unit": _unit(machine),
@@ -38,12 +40,12 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "installed": "" if machine.installed else "no",
         "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
         "current": _links(machine.current),
-        "settings": machine.current.settings if machine.current else "",
-        "credentials": machine.current.credentials if machine.current else "",
-        "file_sets": "\n".join(f"0 {one.release} {one.settings}" for one in machine.file_sets if machine.restarts),
+        "settings": names_of(machine.current).settings if machine.current else "",
+        "credentials": names_of(machine.current).credentials if machine.current else "",
+        "file_sets": "\n".join(f"0 {one.release} {one.settings}" for one in recent),
         "last_good": _links(machine.last_good),
         "running": machine.running.id if machine.running else "",
-        "restart": machine.running.restart if machine.running else "",
+        "restart": names_of(machine.running).restart if machine.running else "",
         "identity": machine.identity,
         "initial": machine.initial,
         "certificate": _server_certificate(served_names(name, machine.current)) if machine.current else "",
@@ -119,7 +121,7 @@ def _unit(machine: Machine) -> str:
 
 
 def _links(file_set: FileSet | None) -> str:
-    return f"revisions/{file_set.id}\n../../releases/{file_set.release}" if file_set else ""
+    return f"revisions/{file_set.id}\n../../releases/{names_of(file_set).release}" if file_set else ""
 
 
 def status_json(cluster: Cluster, name: str, machine: Machine) -> str:

@@ -21,6 +21,7 @@ from tests.helpers.desired_states import etcd
 from tests.helpers.world import TEXTS
 from tests.walk import accounts, adoption
 from tests.walk.accounts import DENIED, are_tools_root
+from tests.walk.contents import names_of, with_meanings
 from tests.walk.etcd import answer_of_port, cluster_with, initial_of, names_in, settle
 from tests.walk.observed import CLOCK, has_lost_previous_data, observed
 from tests.walk.stack import NAMES, address
@@ -31,6 +32,7 @@ READING = {
     *adoption.READING,
     "observe",
     "health",
+    "inventory",
     "received",
     "inspect",
     "rejected",
@@ -137,6 +139,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         file_set = FileSet(**{part: self[part.upper()] for part in FileSet.model_fields})
         missing = {*file_set.directories} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
+        file_set = with_meanings(file_set, self.world.meanings)
         assert self.machine.kept or "-former" not in file_set.credentials, f"{self.name} has no former certificates"
         return file_set
 
@@ -151,6 +154,21 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _observe(self) -> str:
         return observed(self.world, self.name, self["STORES"].split())
+
+    def _inventory(self) -> str:
+        machine = self.machine
+        is_certain = machine.identity and not (machine.kept and machine.kept.stage)
+        facts = {
+            "shell": "/bin/bash",
+            "unmounted": DATA * (machine.disk != "mounted"),
+            "member": "yes" * bool(machine.identity or machine.initial),
+            "token": is_certain and json.loads(machine.identity)["token"],
+            "user": "yes" * machine.has_user,
+            "list": "yes" * bool(machine.installed),
+            "digest": machine.setup,
+        }
+        stores = [f"store /opt/etcd/{store}\n" for store in sorted(machine.installed)]
+        return "".join([*(f"{word} {value}\n" for word, value in facts.items() if value), *stores])
 
     def _health(self) -> str:
         asked = next((name for name in NAMES if etcd(name).client_url == self["ENDPOINT"]), self.name)
@@ -174,7 +192,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         quota = int(self.machine.last_good.settings.rpartition("-")[2]) << 30
         configuration = f"{member.peer_url} {member.client_url}\nquota-backend-bytes: {quota}\n"
         files = {"configuration": configuration.encode(), "certificates": tools}
-        values = self.machine.last_good.model_dump() | {key: base64.b64encode(files[key]).decode() for key in files}
+        values = names_of(self.machine.last_good).model_dump() | {
+            key: base64.b64encode(files[key]).decode() for key in files
+        }
         return "".join(f"{key} {value}\n" for key, value in values.items())
 
     def _rejected(self) -> str:

@@ -226,6 +226,10 @@ def host_key(name: str, number: int) -> str:
     return f"ssh-ed25519 {base64.b64encode(blob).decode()}"
 
 
+def key_number(name: str, key: str) -> int:
+    return int(base64.b64decode(key.split()[1]).partition(f"{name}-".encode())[2])
+
+
 def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> FileSet:
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")

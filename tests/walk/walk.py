@@ -9,7 +9,7 @@ from tests.walk.commands import STATUS, UP, Line, command
 from tests.walk.etcd import settle, write
 from tests.walk.events import EVENTS, Event
 from tests.walk.laws import DESTROY
-from tests.walk.stack import NAMES, Configuration, Declared
+from tests.walk.stack import NAMES, Configuration, Declared, Stack
 from tests.walk.states import seen_states, state_of
 from tests.walk.vm_engine import new_world
 from tests.walk.world import World
@@ -28,16 +28,22 @@ UNAIMED = Aim()
 
 
 def walk(
-    seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS, aim: Aim = UNAIMED, **keys: object
+    seed: int,
+    solved: set[tuple[int, Line]],
+    events: Mapping[Event, int] = EVENTS,
+    aim: Aim = UNAIMED,
+    stack: type = Stack,
+    **keys: object,
 ) -> None:
     """AssertionError with the seed and the history if the product breaks a law.
 
     `solved` has the states that earlier walks have found a way out of, each with the administrator's first command.
-    `keys` are those of the first configuration.
+    `keys` are those of the first configuration. With `ProgramStack` as `stack`, the walk runs the real program.
     """
     random = Random(seed)  # noqa: S311
     members = tuple(map(Declared, NAMES[: random.choice(SIZES)]))
     world = new_world(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7, **keys))
+    world.stack = stack()
     world.history.append(f"a new stack: {world.configuration}")
     current = world
     changes = random.randrange(24) if random.random() < 0.1 else None

@@ -275,6 +275,8 @@ class World:
     in_use: int = 0  # the cluster to which a client has written last
     hours: int = 0  # each command takes one
     counted: int = 0
+    # What the directories and digests of the real program stand for. program/installation.py adds them.
+    meanings: dict[str, str] = field(default_factory=dict)
     history: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:

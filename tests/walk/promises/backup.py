@@ -14,5 +14,6 @@ def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     if outcome.line[0] != "status" or outcome.code or applied is None:
         return
     for name in after.serving:
-        if name in applied.names and after.machines[name].setup != applied.setup:
-            yield f"promise: status has succeeded, but {name} has '{after.machines[name].setup}', not '{applied.setup}'"
+        setup = after.meanings.get(after.machines[name].setup, after.machines[name].setup)
+        if name in applied.names and setup != applied.setup:
+            yield f"promise: status has succeeded, but {name} has '{setup}', not '{applied.setup}'"
