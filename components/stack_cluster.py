@@ -12,6 +12,7 @@ from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.engine.stack_state import export_last_outputs
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.etcdctl import etcdctl_output
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
@@ -26,6 +27,7 @@ from etcd_cluster.components.stack.recorded_state import read_recorded_state
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, has_name_and_members, load_spec
 from etcd_cluster.config.namespace import key_path
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.recorded import LastRun
 
 TITLE = "EtcdCluster"
@@ -47,6 +49,8 @@ class ComponentWithStackOutputs(Cluster):
             is_first_run=state.last == LastRun(),
             cluster_id=self.parts.rollout.cluster_id,
         )
+        if current_run().is_refresh:
+            export_last_outputs()
         for output in state.outputs:
             self.stack_outputs.export(output, self._remembered[output])
 

@@ -274,6 +274,6 @@ def register_outputs(
     outputs = parts.with_recorded_outputs(
         late, state, has_last_backup=has_backup, setup_digest=digest
     )
-    context.parent.register_outputs(outputs)
+    context.parent.record(outputs)
     next_steps.print_after_first_run(late.spec, state, parts.rollout.known_cluster)
     return outputs

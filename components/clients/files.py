@@ -103,7 +103,7 @@ def record_files(
         }
     )
     text: pulumi.Output[str] = pulumi.Output.secret(record.apply(json.dumps))
-    Component(CLIENT_RECORD, name, opts).register_outputs({RECORD_OUTPUT: text})
+    Component(CLIENT_RECORD, name, opts).record({RECORD_OUTPUT: text})
 
 
 def write_after_gate(

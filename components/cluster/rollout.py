@@ -112,7 +112,7 @@ class BootstrapAndRollout(Component):
             desired = replace(desired, known_cluster=known)
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
-        self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
+        self.record({"cluster_id": self.cluster_id, "waiting": self.waiting})
 
     def _create_membership(
         self,

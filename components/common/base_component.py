@@ -7,6 +7,8 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.stack.pulumi_run import current_run
+
 
 class Component(pulumi.ComponentResource):
     """A component resource. Changing its type token would replace all its resources."""
@@ -24,6 +26,14 @@ class Component(pulumi.ComponentResource):
     def child(self, **options: Any) -> pulumi.ResourceOptions:  # noqa: ANN401  any option
         """Return the resource options for a child of this component."""
         return pulumi.ResourceOptions(parent=self, **options)
+
+    def record(self, outputs: pulumi.Inputs) -> None:
+        """Store outputs from which later runs learn what this run has begun or finished.
+
+        A refresh applies nothing, so it leaves the previous ones in the state.
+        """
+        if not current_run().is_refresh:
+            self.register_outputs(outputs)
 
 
 def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulumi.Output[str]:

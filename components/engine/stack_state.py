@@ -6,7 +6,7 @@ because its legacy layout rejects qualified names.
 """
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import grpc
@@ -20,6 +20,7 @@ from etcd_cluster.stack.checkpoint import read_between_writes
 from etcd_cluster.state.recorded import SECRET, SIGNATURE, LastRun, Resources, engine_resources
 
 UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"  # in Pulumi's protocol
+AsSecret = Callable[[Any], object]
 
 
 class UnreadableStackError(pulumi.RunError):
@@ -41,13 +42,22 @@ def last_outputs(stack: str) -> LastRun:
     return LastRun.parse(_read_outputs("readStackOutputs", "name", stack))
 
 
+def export_last_outputs() -> None:
+    """Export the outputs of this stack's last run again. Secrets stay secret."""
+    outputs = _read_outputs("readStackOutputs", "name", pulumi.get_stack(), pulumi.Output.secret)
+    for name, value in outputs.items():
+        pulumi.export(name, value)
+
+
 def recorded_resources() -> Resources:
     """Return the resources in this stack's state, with their types and outputs."""
     by_urn = _read_outputs("readStackResourceOutputs", "stackName", pulumi.get_stack())
     return engine_resources(by_urn)
 
 
-def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]:
+def _read_outputs(
+    function: str, argument: str, stack: str, as_secret: AsSecret = lambda value: value
+) -> Mapping[str, Any]:
     """Call a built-in function of the engine directly over gRPC, and return its outputs.
 
     `pulumi.runtime.invoke` fails if any resource in the stack has an asset without content, which
@@ -73,17 +83,17 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
     response, reason = wait_for(read)
     if response is None:
         raise UnreadableStackError(name, reason)
-    outputs: Mapping[str, Any] = _plain(getattr(response, "return")).get("outputs") or {}
+    outputs: Mapping[str, Any] = _plain(getattr(response, "return"), as_secret).get("outputs") or {}
     return outputs
 
 
-def _plain(value: object) -> Any:  # noqa: ANN401  what JSON can have
-    """Convert a protobuf value to plain Python, unwrapping secrets and dropping null entries."""
+def _plain(value: object, as_secret: AsSecret) -> Any:  # noqa: ANN401  what JSON can have
+    """Convert a protobuf value to Python, without null entries. `as_secret` converts secrets."""
     if isinstance(value, ListValue):
-        return [_plain(item) for item in value.items()]
+        return [_plain(item, as_secret) for item in value.items()]
     if not isinstance(value, Struct):
         return None if value == UNKNOWN else value
-    inner = {key: _plain(item) for key, item in value.items()}
+    inner = {key: _plain(item, as_secret) for key, item in value.items()}
     if inner.get(SIGNATURE) == SECRET:
-        return inner.get("value")
+        return as_secret(inner.get("value"))
     return {key: item for key, item in inner.items() if item is not None}

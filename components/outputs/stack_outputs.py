@@ -5,6 +5,7 @@ from dataclasses import dataclass
 import pulumi
 
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
+from etcd_cluster.stack.pulumi_run import current_run
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -21,6 +22,8 @@ class StackOutputs:
         Pulumi's preview prints every new output, but not an existing one that becomes unknown. Such
         a preview therefore exports an existing output as unknown, and normally omits a new one.
         """
+        if current_run().is_refresh:
+            return  # the stack keeps the outputs of its last run
         if not self.prints_plan:
             pulumi.export(name, value)
         elif is_bound_to_plan():

@@ -58,7 +58,7 @@ class Authority(Component):
             days = spec.certificates.authority.validity_days
             self.issuer = key_pair(self._key, self._self_signed_certificate(days))
         issuers = {"issuers": list(chain.issuers)} if chain and chain.issuers else {}
-        self.register_outputs({"certificate": self.issuer.certificate, **issuers})
+        self.record({"certificate": self.issuer.certificate, **issuers})
 
     @property
     def may_cross_sign(self) -> bool:

@@ -236,7 +236,7 @@ class Pki(Component):
             progress["renewal"] = self.rotation.model_dump(mode="json")
         if kept:
             progress[kept_keys.OUTPUT] = kept
-        self.register_outputs(progress)
+        self.record(progress)
 
 
 def company_certificates(signatures: company.Signatures, rotation: Rotation) -> list[str]:

@@ -77,7 +77,7 @@ class RecordedState:
     def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
         """Return `outputs`, or their values from the last run if any is unknown outside a preview.
 
-        Outputs can be unknown because `pulumi refresh --run-program` skips resources that do not
+        Outputs can be unknown because `pulumi destroy --run-program` skips resources that do not
         exist yet. Pulumi would store those unknown values, and a CA rotation would lose its
         recorded phase.
         """
@@ -122,7 +122,7 @@ def record_begun_run(
 ) -> None:
     """Store `reverted`, the defaults and `machine.protect_data` at once, in case this run fails."""
     run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
-    run.register_outputs(
+    run.record(
         {**reverted, PROTECTS: spec.machine.protect_data, SAFE_DEFAULTS: spec.has_safe_defaults}
     )
 

@@ -55,13 +55,18 @@ class PulumiRun:
         return self.subcommand == "destroy"
 
     @property
+    def is_refresh(self) -> bool:
+        """Whether the run is a `pulumi refresh`."""
+        return self.subcommand == "refresh"
+
+    @property
     def applies_configuration(self) -> bool:
         """Whether the run applies or previews the configuration.
 
         A refresh or destroy with `--run-program` also runs the program, but applies no edit. So it
         must not record an edit as applied, and the cluster need not be ready for one.
         """
-        return self.subcommand not in {"refresh", "destroy"}
+        return not (self.is_refresh or self.is_destroy)
 
     @property
     def command(self) -> str:

@@ -12,7 +12,7 @@ from tests.walk.accounts import change_users
 from tests.walk.commands import STATUS, UP, command
 from tests.walk.connections import user_of
 from tests.walk.etcd import settle
-from tests.walk.laws import DESTROY
+from tests.walk.laws import DESTROY, REFRESH
 from tests.walk.scripts import back_up
 from tests.walk.stack import GIB, NAMES, Declared, Stack
 from tests.walk.typed import TYPED, random_line
@@ -410,6 +410,25 @@ def a_revocation_is_killed_while_a_client_is_broken(world: World, random: Random
         _change(world, random, may_wait=1, generation=completed.generation + (completed.phase == "done"), revoke=True)
         command(world, *UP, killed_after=random.randrange(12 * len(world.configuration.members)))
         command(world, *UP)
+
+
+# only with the real program
+
+
+def an_edit_meets_a_refresh(world: World, random: Random) -> None:
+    """The refresh runs the program before any `pulumi up` has applied the edit. Half of the edits are reverted."""
+    now = world.configuration
+    rest = now.without(*now.names[1:2])
+    edits = [
+        {"settings": "faster", "backup": not now.backup},
+        {"generation": now.generation + 1, "revoke": random.random() < 0.5},
+        {"members": rest.members, "pause_after": rest.pause_after},
+        {"version": _next_release(world, RELEASES)},
+    ]
+    _change(world, random, may_wait=1, **random.choice(edits))
+    command(world, *REFRESH)
+    if random.random() < 0.5:
+        _change(world, random, **world.before_edit)
 
 
 # users

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from tests.walk.commands import Outcome
 
 DESTROY = ("pulumi", "destroy")
+REFRESH = ("pulumi", "refresh", "--run-program")
 
 
 class BrokenLawError(AssertionError):
@@ -44,6 +45,7 @@ def check(before: World, after: World, outcome: Outcome) -> None:
         one_cluster_has_quorum,
         a_member_that_votes_is_not_given_up,
         a_command_that_only_reads_changes_nothing,
+        a_refresh_records_nothing,
         a_restore_uses_its_source,
         a_destroy_keeps_what_it_promises,
         no_endless_wait,
@@ -88,9 +90,20 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: Outcome) -> 
 
 def a_command_that_only_reads_changes_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     name = outcome.line[0]
-    only_reads = name != "pulumi" and not load_command(name).changes_cluster
+    only_reads = outcome.line == REFRESH or (name != "pulumi" and not load_command(name).changes_cluster)
     if (only_reads or "--dry-run" in outcome.line) and (before.machines, before.nodes) != (after.machines, after.nodes):
         yield "law 1: the command only reads, and has changed a host"
+
+
+def a_refresh_records_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
+    """It runs the program with the edited configuration, but applies none of it."""
+    if outcome.line != REFRESH:
+        return
+    old, new = before.stack.records, after.stack.records
+    for urn in sorted(old.keys() | new.keys()):
+        was, now = old.get(urn, {}), new.get(urn, {})
+        if keys := sorted(key for key in was.keys() | now.keys() if was.get(key) != now.get(key)):
+            yield f"law 1: the refresh has changed {', '.join(keys)} of {urn.rpartition('$')[2]}"
 
 
 def destructive_advice_needs_proof(_: World, after: World, outcome: Outcome) -> Iterator[str]:

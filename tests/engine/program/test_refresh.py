@@ -36,9 +36,8 @@ def test_a_refresh_in_a_rotation_keeps_what_the_cluster_remembers(stack: Stack) 
 
     refresh(stack)
 
-    after = stack.outputs()
-    for name in ("authorities", "healthy_since", "client_copies"):
-        assert after[name] == before[name]
+    assert stack.outputs() == before
+    assert "PRIVATE KEY" not in stack.pulumi("stack", "export")
     assert is_healthy(stack)
     output = stack.pulumi("up", "--yes")
     assert "an earlier release" not in output
@@ -94,6 +93,21 @@ def test_a_refresh_does_not_record_an_edit_as_applied(stack: Stack) -> None:
     refresh(stack)
 
     assert "certificates.authority.renew" in stack.pulumi("preview")
+
+
+@pytest.mark.soak
+def test_a_revocation_that_only_a_refresh_has_seen_can_be_taken_back(stack: Stack) -> None:
+    stack.up()
+    sound, before = stack.file.read_text(), stack.outputs()
+    stack.configure({"certificates": {"authority": {"generation": 2, "revoke_former": "now"}}})
+
+    refresh(stack)
+
+    assert stack.outputs() == before
+    stack.file.write_text(sound)
+    stack.up()
+    assert stack.output("ca_certificate") == before["ca_certificate"]
+    assert is_healthy(stack)
 
 
 @pytest.mark.soak

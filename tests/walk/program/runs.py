@@ -1,4 +1,4 @@
-"""`pulumi up` and `pulumi destroy` with the real program, on the simulated engine and the simulated hosts."""
+"""Pulumi's commands with the real program, on the simulated engine and hosts. A refresh has --run-program."""
 
 import contextvars
 import json
@@ -88,6 +88,9 @@ def run_pulumi(run: Run, verb: str, *options: str) -> None:
     if verb == "destroy":
         _destroy(run)
         return
+    if verb == "refresh":
+        _run(run)
+        return
     if "--skip-preview" not in options:
         _run(run, is_preview=True)
     _run(run)
@@ -113,7 +116,7 @@ def _run(run: Run, *, is_preview: bool = False) -> None:
         "command:local:Command": Command(partial(_as_process, _run_locally, run)),
         "command:remote:Command": Command(partial(_as_process, _run_on_host, run)),
     }
-    program = PROJECT / "__main__.py" if run.verb == "up" else None
+    program = PROJECT / "__main__.py" if run.verb != "destroy" else None
     order = Random(run.world.hours).choice  # noqa: S311
     edges.previews.clear()
     with edges.started_by_pulumi(is_command=False):

@@ -35,6 +35,11 @@ class ProgramStack:
     def exported(self) -> dict[str, Any]:
         return self.pulumi.export()
 
+    @property
+    def records(self) -> dict[str, Properties]:
+        """The outputs of each resource, from which later runs learn what has happened."""
+        return {one.urn: one.outputs for one in self.pulumi.resources if one.outputs}
+
     def _resource(self, name: str) -> Resource | None:
         return next((one for one in self.pulumi.resources if one.name == f"c-{name}" and one.custom), None)
 

@@ -24,7 +24,7 @@ NOT_SIMULATED = (
     events.hosts_without_login_are_replaced,
     events.members_move_to_other_hosts,
 )
-EVENTS = events.EVENTS | dict.fromkeys(NOT_SIMULATED, 0)
+EVENTS = events.EVENTS | dict.fromkeys(NOT_SIMULATED, 0) | {events.an_edit_meets_a_refresh: 6}
 
 
 @pytest.fixture(autouse=True)
