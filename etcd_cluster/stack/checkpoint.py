@@ -4,10 +4,12 @@ A local backend without `metadata=skip` truncates the stack's `.attrs` file befo
 (`setAttrs` in gocloud.dev/blob/fileblob). Readers take no lock, even within the same run.
 """
 
+import re
 import time
 from collections.abc import Callable
 
-BEING_WRITTEN = "failed to load checkpoint: EOF"
+# The file was empty, or was truncated while Pulumi read it.
+BEING_WRITTEN = "failed to load checkpoint: (blob .*: unexpected )?EOF"
 PAUSES = (0.05, 0.2, 1.0)  # seconds. If the error persists, a killed run left the file empty
 
 
@@ -17,7 +19,7 @@ def read_between_writes[Result](
     """Return the result of `read`, retrying if `error_of` shows that Pulumi is saving state."""
     for pause in PAUSES:
         result = read()
-        if BEING_WRITTEN not in error_of(result):
+        if not re.search(BEING_WRITTEN, error_of(result)):
             return result
         time.sleep(pause)
     return read()

@@ -3,6 +3,7 @@
 import json
 import subprocess
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -77,6 +78,8 @@ def wait_until_healthy(member: Member, process: subprocess.Popen[bytes], log: Pa
         try:
             if '"health":"true"' in metrics(member, "/health"):
                 return
+        except urllib.error.HTTPError as unhealthy:
+            unhealthy.close()
         except OSError:
             pass
         time.sleep(0.2)

@@ -53,8 +53,9 @@ DURING_A_WRITE = """
     with patch.object(checkpoint, "time") as time:
         time.sleep.side_effect = lambda _: attributes.unlink()
         for read in (stack_state.last_outputs, lambda name: export.export_stack(name, secrets=False)):
-            attributes.write_text("")
-            read("other")
+            for part in ("", '{"user.cache_control":'):
+                attributes.write_text(part)
+                read("other")
     pulumi.export("waits", time.sleep.call_count)
 """
 COMMAND = """
@@ -146,4 +147,4 @@ def test_the_program_and_a_command_can_read_a_stack_that_a_run_is_writing(binari
     stack.run("stack", "init", "other", "--no-select")
     stack.program(DURING_A_WRITE)
     stack.up()
-    assert stack.output("waits") == "2"
+    assert stack.output("waits") == "4"

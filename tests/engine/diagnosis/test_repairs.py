@@ -88,7 +88,7 @@ def site(the_lab: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Si
 @pytest.fixture(scope="module")
 def world(tmp_path_factory: pytest.TempPathFactory) -> World:
     with simulated(tmp_path_factory.mktemp("model")):
-        return histories.cluster(backup=False)
+        return histories.cluster(backup=False, authentication=True)
 
 
 def repair_machines(site: Site, steps: Path) -> set[str]:

@@ -13,6 +13,8 @@ from typing import Any
 
 from tests.engine.helpers.stack import PROJECT, SECONDS, Run
 
+# The path in the checkout's .venv can lead through the home of root, which other users cannot enter.
+PYTHON = Path(sys.executable).resolve()
 PIP = (sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check")
 OFFLINE = ("--no-deps", "--no-index")
 
@@ -44,7 +46,7 @@ class Project:
 
     def install(self) -> None:
         """Creates the virtual environment, and installs a wheel of the checkout into it, without a download."""
-        subprocess.run([sys.executable, "-m", "venv", "--without-pip", ".venv"], cwd=self.folder, check=True)
+        subprocess.run([PYTHON, "-m", "venv", "--without-pip", ".venv"], cwd=self.folder, check=True)
         with tempfile.TemporaryDirectory() as temporary:
             wheel = build_wheel(Path(temporary))
             python = self.folder / ".venv/bin/python"

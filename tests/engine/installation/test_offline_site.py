@@ -21,6 +21,7 @@ import pytest
 from etcd_cluster.project.bundle.install import own_python
 from etcd_cluster.project.bundle.wheels import fetch_wheels
 from tests.engine.conftest import VERSION, Machines, lab
+from tests.engine.helpers.project import PYTHON
 from tests.engine.helpers.stack import PROJECT, SECONDS
 from tests.helpers.mirror import ETCD, RESTIC, pack, pack_toolchain, publish_checksums
 
@@ -39,7 +40,7 @@ class Person:
         home = self.site / self.name
         known = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/passwd; exec "$@"', self.site / "passwd"]
         user = ["setpriv", f"--reuid={USERS[self.name]}", f"--regid={TEAM}", "--clear-groups"]
-        variables = [f"HOME={home}", f"PATH={home}/.etcd-cluster/bin:/usr/bin:/bin", "LANG=C.UTF-8"]
+        variables = [f"HOME={home}", f"PATH={home}/.etcd-cluster/bin:{self.site}/bin:/usr/bin:/bin", "LANG=C.UTF-8"]
         variables += [f"PULUMI_CONFIG_PASSPHRASE_FILE={self.site}/passphrase", "COLUMNS=4000"]
         argv = [PROJECT / "lab/run", *known, *user, "env", "-i", *variables, "bash", "-ec", f"exec 2>&1\n{script}"]
         done = subprocess.run(argv, cwd=home, input="", capture_output=True, text=True, timeout=SECONDS)
@@ -87,6 +88,8 @@ def site(machines: Machines) -> Iterator[Path]:
         os.chown(site, 0, TEAM)
         site.chmod(0o2770)
         (site / "passphrase").write_text("of the team")
+        (site / "bin").mkdir()
+        (site / "bin/python3").symlink_to(PYTHON)
         (site / "key").write_text(machines.key)
         lines = [f"{name}:x:{number}:{TEAM}:{name}:{site / name}:/bin/sh\n" for name, number in USERS.items()]
         (site / "passwd").write_text("".join(lines))

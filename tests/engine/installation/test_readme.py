@@ -16,7 +16,7 @@ from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from tests.engine.conftest import PROJECT, VERSION, Machines, made
 from tests.engine.helpers import vault
 from tests.engine.helpers.newcomer import prepare_logins
-from tests.engine.helpers.project import copy_checkout
+from tests.engine.helpers.project import PYTHON, copy_checkout
 from tests.engine.helpers.stack import SECONDS
 from tests.helpers import mirror
 from tests.helpers.blocks import printed_blocks
@@ -34,7 +34,7 @@ IN_PROJECT = f"{PASSPHRASE}cd ~/etcd\n"
 
 @dataclass(frozen=True)
 class Reader:
-    """A user who has a clone, uv, pipx and Pulumi, but not the checkout's own etcd-cluster."""
+    """A user who has a clone, Python, uv, pipx and Pulumi, but not the checkout's own etcd-cluster."""
 
     home: Path
 
@@ -42,6 +42,7 @@ class Reader:
         """Run the commands in a terminal, starting in the clone."""
         script = f"""
             export HOME={shlex.quote(str(self.home))} PULUMI_SKIP_CONFIRMATIONS=true NO_COLOR=1
+            export UV_PYTHON_DOWNLOADS=never
             export PATH=~/.local/bin:~/tools:/usr/bin:/bin PULUMI_BACKEND_URL=file://$HOME?metadata=skip
             unset PULUMI_STACK PULUMI_OPTION_CONFIG_FILE PULUMI_CONFIG_PASSPHRASE_FILE
             PATH+=:$(cat {shlex.quote(str(PROJECT))}/.lab/toolchain)
@@ -68,6 +69,7 @@ def reader(machines: Machines, tmp_path: Path) -> Reader:
         (tmp_path / folder).mkdir()
     for tool in ("uv", "pipx"):
         (tmp_path / "tools" / tool).symlink_to(PROJECT / ".venv/bin" / tool)
+    (tmp_path / "tools/python3").symlink_to(PYTHON)
     # The lab has no internet access, so `init` must find the release in its directory.
     mirror.pack_etcd(tmp_path / "etcd", PROJECT / ".cache/release" / VERSION)
     return Reader(tmp_path)
