@@ -136,7 +136,7 @@ def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_config
         assert rights(stack, machines) == RIGHTS
 
         machines.run("m1", "etcdctl user passwd patroni --interactive=false <<<other")
-        assert "plan: set the password of patroni" in stack.attempt_operation("status").stdout
+        assert "then set the password of patroni" in stack.attempt_operation("status").stdout
         machines.run("m1", "etcdctl auth disable")
         status = json.loads(stack.attempt_operation("status", "--json").stdout)["authentication"]
         assert (status["enabled"], status["other_users"]) == (False, ["stranger"])

@@ -46,6 +46,7 @@ def test_a_released_stack_has_edits_only_after_an_edit(
     stack.program = checkout(tmp_path_factory.mktemp("released"), release)
     stack.up()
     stack.program = PROJECT
+    stack.set_key("certificates.leaf.validity", "365d")  # the default of these releases
     assert edits(stack) == []
     stack.set_key("members.m1.address", "192.0.2.1")
     assert edits(stack) == ["members.m1"]

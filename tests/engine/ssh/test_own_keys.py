@@ -118,6 +118,7 @@ def test_the_key_that_an_earlier_release_stored_is_taken_out_without_a_restart(
         stack.program = checkout(tmp_path_factory.mktemp("release"), V0_10_0)
         stack.up()
         stack.program = PROJECT
+        stack.set_key("certificates.leaf.validity", "365d")  # otherwise, the new default renews the certificates
         assert not re.search("to (replace|delete)", stack.pulumi("preview"))
         assert is_in(stack.pulumi("stack", "export", "--show-secrets"), machines.key)
         stack.up()
