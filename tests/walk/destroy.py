@@ -4,17 +4,14 @@ The commands of the resources are the real ones. As in a stack of 0.9.0 with pla
 after an adoption, so the other steps must notice a login that fails.
 """
 
-import os
 from collections.abc import Iterator
 from functools import partial
-from unittest.mock import patch
 
 from etcd_cluster.advice.actions import AGAIN, Pulumi
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.stack.deletions import DELETE_VOLUMES, HOSTS_LOST
 from etcd_cluster.version import VERSION
-from etcd_cluster.workflows.destroy.last_backup import WAIVER
+from tests.walk.edges import with_confirmations
 from tests.walk.engine import Task, operation, side_by_side
 from tests.walk.etcd import settle
 from tests.walk.hosts import Run
@@ -29,8 +26,7 @@ class Destroy:
         self.run, self.world, self.stack = run, run.world, run.world.stack
 
     def delete_all(self) -> None:
-        confirmed = {HOSTS_LOST: self.world.is_loss_confirmed, DELETE_VOLUMES: self.world.is_deletion_confirmed}
-        with patch.dict(os.environ, {one.variable: "c" for one in confirmed if confirmed[one]}):
+        with with_confirmations(self.world):
             self._delete_in_order()
 
     def _delete_in_order(self) -> None:
@@ -50,8 +46,7 @@ class Destroy:
     def _delete_safeguards(self) -> None:
         if self.stack.last_backup:
             options, stdin = self.stack.last_backup
-            with patch.dict(os.environ, {WAIVER: "yes" * self.world.is_last_backup_waived}):
-                operation("last-backup", *options, stdin=stdin)
+            operation("last-backup", *options, stdin=stdin)
             self._forget(self.stack, "last_backup")
         if self.stack.client_files:
             operation("pre-destroy", STACK, VERSION, stdin=self.stack.client_files)

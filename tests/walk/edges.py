@@ -3,11 +3,13 @@
 import asyncio
 import importlib
 import json
+import os
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, nullcontext
 from functools import cache
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
@@ -20,14 +22,17 @@ from etcd_cluster.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.plan.preview.preview import Preview, preview
 from etcd_cluster.snapshot.contents import SnapshotContents
+from etcd_cluster.stack.deletions import DELETE_VOLUMES, HOSTS_LOST
 from etcd_cluster.stack.pulumi_run import PLUGIN, PulumiRun, current_run
 from etcd_cluster.state.accounts import Accounts
 from etcd_cluster.state.health import health_issues
+from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from etcd_cluster.workflows.status.model import ClusterStatus, with_edits
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_status
 from tests.walk.preflight import run_preflight
 from tests.walk.stack import STACK, Configuration, written
+from tests.walk.world import World
 
 runs: list[Run] = []  # the last one is the command that runs now
 previews: list[RefusalError] = []  # the refusal of the last one: Pulumi gets only its text
@@ -100,6 +105,18 @@ def started_by_pulumi(*, is_command: bool = True) -> Iterator[None]:
     finally:
         _parents[:] = outside
         current_run.cache_clear()
+
+
+@contextmanager
+def with_confirmations(world: World) -> Iterator[None]:
+    """Set the variables with which the administrator has waived checks of a destroy."""
+    variables = {
+        HOSTS_LOST.variable: "c" * world.is_loss_confirmed,
+        DELETE_VOLUMES.variable: "c" * world.is_deletion_confirmed,
+        WAIVER: "yes" * world.is_last_backup_waived,
+    }
+    with mock.patch.dict(os.environ, {name: value for name, value in variables.items() if value}):
+        yield
 
 
 def _without_lock(*arguments):

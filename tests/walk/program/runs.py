@@ -5,13 +5,12 @@ import json
 import os
 import shlex
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from itertools import count
 from random import Random
 from subprocess import CompletedProcess
-from types import SimpleNamespace
 from unittest.mock import patch
 
 import pytest
@@ -23,11 +22,9 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.messages import RefusedRunError
 from etcd_cluster.stack import current_config
 from etcd_cluster.stack.current_config import read_valid_spec, read_without_secrets
-from etcd_cluster.stack.deletions import DELETE_VOLUMES, HOSTS_LOST
 from etcd_cluster.stack.export import parse_desired
 from etcd_cluster.stack.previous_output import PREVIOUS
 from etcd_cluster.state.desired import DesiredMember
-from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from tests.helpers import world as model
 from tests.helpers.program import PROJECT
 from tests.helpers.wrapping import one_line
@@ -41,7 +38,7 @@ from tests.walk.program.configuration import stack_file
 from tests.walk.program.installation import install
 from tests.walk.program.state import ProgramStack
 from tests.walk.scripts import NOT_WRITABLE
-from tests.walk.stack import NAMES, address
+from tests.walk.stack import NAMES, Declared, address, key_number, target
 
 SECRET = "etcd-cluster:ssh"
 _start_times = count(1)  # the commands of one run share notes, which they find by the start of Pulumi
@@ -101,12 +98,7 @@ def run_pulumi(run: Run, verb: str, *options: str) -> None:
 def _destroy(run: Run) -> None:
     world = run.world
     world.is_destroy_wanted = True
-    variables = {
-        HOSTS_LOST.variable: "c" * world.is_loss_confirmed,
-        DELETE_VOLUMES.variable: "c" * world.is_deletion_confirmed,
-        WAIVER: "yes" * world.is_last_backup_waived,
-    }
-    with patch.dict(os.environ, variables):
+    with edges.with_confirmations(world):
         _run(run)
     world.stack, world.previous, world.is_destroyed = ProgramStack(world.stack.number + 1), None, True
 
@@ -119,6 +111,7 @@ def _run(run: Run, *, is_preview: bool = False) -> None:
     program = PROJECT / "__main__.py" if run.verb != "destroy" else None
     order = Random(run.world.hours).choice  # noqa: S311
     edges.previews.clear()
+    _printed_fixes.clear()
     with edges.started_by_pulumi(is_command=False):
         result = run.world.stack.pulumi.run(run.verb, program, providers, is_preview=is_preview, order=order)
     if result.code == KILLED:
@@ -142,7 +135,7 @@ def _first_error(result: Result) -> OperationError:
     return (RefusalError if one_line(REFUSED) in line else OperationError)(problem, *fix)
 
 
-def _as_process(start: object, run: Run, call: Call) -> Printed:
+def _as_process(start: Callable[[Run, Call], str], run: Run, call: Call) -> Printed:
     """Run the command of a resource. Pulumi can be killed in it, and after it, before the state has its result."""
     program, *arguments = shlex.split(call.line)
     if program in {"true", "echo"}:
@@ -171,8 +164,8 @@ def _run_on_host(run: Run, call: Call) -> str:
     connection = call.inputs["connection"]
     name = next(name for name in NAMES if address(name) == connection["host"])
     run.start_process()
-    target: DesiredMember = SimpleNamespace(name=name, host=SimpleNamespace(host_key=connection["hostKey"]))
-    if error := Connections(run, [target]).obstacle(name):
+    member = DesiredMember.model_validate(target(Declared(name, key_number(name, connection["hostKey"]))))
+    if error := Connections(run, [member]).obstacle(name):
         raise OperationError(str(error))
     if run.world.machines[name].read_only:
         raise OperationError(f"{name}: install failed on the host: {NOT_WRITABLE}")
