@@ -160,7 +160,7 @@ def test_an_interrupted_destroy_is_reported_and_can_be_undone(
         assert "Adopt a cluster whose state is lost" in one_line(text)
     assert processes(machines, *ALL) == running
     stack.forget()
-    new = new_stack(machines, tmp_path, "destroy-2", adopt=cluster_id, **former.DEFAULTS_OF_LOST_STACK)
+    new = new_stack(machines, tmp_path, "destroy-2", adopt=cluster_id)
     new.up()
     assert (new.output("cluster_id"), listed(machines)) == (cluster_id, members)
     new.forget()
