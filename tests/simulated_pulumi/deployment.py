@@ -107,7 +107,10 @@ class Deployment:
             return
         if self.verb == "refresh":
             for old in list(self._remaining):
-                self._refresh(old)
+                try:
+                    self._refresh(old)
+                except OperationFailedError as error:
+                    self.fail(error, goes_on=True)
         else:
             await self._delete_all()
 
@@ -135,6 +138,7 @@ class Deployment:
         is_blocked = not self._skipped.isdisjoint({*new.needs, new.parent})
         if self.verb != "up" and (is_blocked or (new.custom and not new.is_provider)):
             return self._leave_alone(old, new)
+        self._provider(new).check()
         if old is None:
             return await self._create(None, new)
         ignored = {key: old.inputs[key] for key in new.ignore_changes if key in old.inputs}
@@ -173,14 +177,22 @@ class Deployment:
         return self._remaining[old]
 
     def _provider(self, resource: Resource) -> Provider:
-        return self.providers[resource.type] if resource.custom and not resource.is_provider else Provider()
+        """Return the provider of a resource. A new configuration updates a provider, and applies at once."""
+        if not resource.custom or resource.is_provider:
+            return Provider()
+        if not resource.provider:
+            return self.providers[resource.type]
+        urn = self._renamed.get(resource.provider_urn, resource.provider_urn)
+        explicit = self._registered.get(urn) or next(one for one in self.previous if one.urn == urn)
+        return self.providers[resource.type].configured(plain(explicit.inputs))
 
     def _change(self, old: Resource, new: Resource) -> Change:
         triggers = plain([old.replacement_trigger, new.replacement_trigger])
         is_triggered = has_unknown(triggers) or (None not in triggers and triggers[0] != triggers[1])
         if old.pending_replacement or is_triggered or new.deleted_with in self._replaced:
             return Change.REPLACE
-        return self._diff(old, new.inputs, new.replace_on_changes)
+        with_options = replace(old, ignore_changes=new.ignore_changes, replace_on_changes=new.replace_on_changes)
+        return self._diff(with_options, new.inputs, new.replace_on_changes)
 
     def _diff(self, old: Resource, inputs: Properties, replace_on_changes: tuple[str, ...]) -> Change:
         change = self._provider(old).diff(old, inputs)
@@ -203,7 +215,7 @@ class Deployment:
         elif old:
             self._remaining[old] = replace(old, delete=True)
         now = next(self.clock)
-        identifier = UNKNOWN if self.is_preview else f"{new.name}-{now}"
+        identifier = UNKNOWN if self.is_preview else outputs.get("id", f"{new.name}-{now}")
         created = self._record(new, outputs=outputs, id=identifier * new.custom, created=now, modified=now)
         await self._run_hooks_after("create", None, created)
         return created

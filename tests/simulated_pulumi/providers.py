@@ -33,7 +33,15 @@ class Provider:
     replaced_by: tuple[str, ...] = ()  # the paths of the inputs that cannot be updated
     deletes_first = False  # before a replacement, unless the resource has `delete_before_replace`
 
+    def configured(self, configuration: Properties) -> Provider:  # noqa: ARG002
+        """Return the provider for resources whose explicit provider has these inputs."""
+        return self
+
+    def check(self) -> None:
+        """Raise OperationFailedError if the provider cannot work with its configuration."""
+
     def diff(self, old: Resource, inputs: Properties) -> Change:
+        """Return how to apply the inputs. `old` has the `ignore_changes` and `replace_on_changes` of this run."""
         if differs_at(self.replaced_by, old.inputs, inputs):
             return Change.REPLACE
         return Change.NONE if plain(old.inputs) == plain(inputs) else Change.UPDATE

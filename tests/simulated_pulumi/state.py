@@ -66,6 +66,7 @@ class Resource:
             self,
             urn=urns[self.urn],
             parent=urns.get(self.parent, ""),
+            provider=self.provider.replace(self.provider_urn, urns.get(self.provider_urn, self.provider_urn), 1),
             deleted_with=urns.get(self.deleted_with, ""),
             dependencies=kept(self.dependencies),
             property_dependencies={key: kept(one) for key, one in self.property_dependencies.items()},
