@@ -25,6 +25,7 @@ class StoragePool(NamedTuple):
 
     is_active: bool
     free: int  # bytes
+    starts_at_boot: bool = True
 
 
 class DhcpHost(NamedTuple):
@@ -50,6 +51,7 @@ class VirtualNetwork:
     name: str
     is_active: bool
     is_persistent: bool = True
+    starts_at_boot: bool = True
     mode: str  # the forward mode; empty if there is none
     bridge: str = ""
     has_dns: bool = True
@@ -148,7 +150,8 @@ def parse_memory(printed: str) -> tuple[int, int]:
 def parse_pool(printed: str) -> StoragePool:
     """Parse the output of `pool-info --bytes`."""
     values = parse_values(printed)
-    return StoragePool(values["state"] != "inactive", int(values.get("available", 0)))
+    free = int(values.get("available", 0))
+    return StoragePool(values["state"] != "inactive", free, values.get("autostart") != "no")
 
 
 @parsing_virsh()
@@ -161,6 +164,7 @@ def parse_network(info: str, xml: str, leases: str) -> VirtualNetwork:
         name=root.findtext("name", ""),
         is_active=values["active"] == "yes",
         is_persistent=values["persistent"] == "yes",
+        starts_at_boot=values.get("autostart") != "no",
         mode="" if forward is None else forward.get("mode", "nat"),
         bridge="" if bridge is None else bridge.get("name", ""),
         isolates_ports=root.find("port[@isolated='yes']") is not None,

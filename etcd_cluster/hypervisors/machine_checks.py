@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.actions import Local, SetKey
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.common.units import MIB, size_text
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.hypervisors.facts import ARCHITECTURE
+from etcd_cluster.config.preflight import Check
+from etcd_cluster.hypervisors.facts import ARCHITECTURE, StoragePool, VirtualNetwork
 from etcd_cluster.hypervisors.image_checks import ImageFacts
 from etcd_cluster.hypervisors.virsh import virsh_line
 from etcd_cluster.hypervisors.work import HypervisorWork
@@ -52,6 +53,19 @@ def check_pool(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
         yield error("pool", f"the storage pool {name} is not active", fix)
     else:
         yield from _check_space(work, pool.free, image)
+
+
+def check_autostart(work: HypervisorWork) -> Iterator[Finding]:
+    """Warn of an active pool or network that does not start when the hypervisor boots."""
+    parts: dict[Check, tuple[str, str, StoragePool | VirtualNetwork | None]] = {
+        "pool": ("pool-autostart", work.spec.pool, work.facts.pools.get(work.spec.pool)),
+        "network": ("net-autostart", work.spec.network or "", work.network),
+    }
+    for check, (verb, name, part) in parts.items():
+        if part and part.is_active and not part.starts_at_boot:
+            found = f"the {check} {name} does not start at boot, so no VM returns after a reboot"
+            fix = fix_option(Local(command=virsh_line(work.spec.uri, (verb, name))))
+            yield warning(check, found, str(fix))
 
 
 def _create_pool_advice(work: HypervisorWork) -> str:

@@ -87,6 +87,7 @@ def _findings(
     if work.created:
         yield from machine_checks.check_accelerator(work)
         yield from machine_checks.check_pool(work, image)
+        yield from machine_checks.check_autostart(work)
         yield from machine_checks.check_memory(work)
         yield from machine_checks.check_nftables(work, image)
         yield from network_checks.check_network(work)

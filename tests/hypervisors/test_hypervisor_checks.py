@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.hypervisors.console import console_text
-from etcd_cluster.hypervisors.facts import parse_network, parse_version
+from etcd_cluster.hypervisors.facts import parse_network, parse_pool, parse_version
 from etcd_cluster.hypervisors.plugin_checks import check_plugin
 from etcd_cluster.hypervisors.reservations import own_reservation, update_commands
 from etcd_cluster.hypervisors.work import HypervisorWork
@@ -165,3 +165,10 @@ def test_emulation_needs_a_libvirt_with_the_cpu_mode_maximum(accelerator: str, v
     printed = f"Using library: libvirt 9.0.0\nRunning against daemon: {version}"
     facts = {"version": parse_version(printed), "accelerators": frozenset({"kvm", "qemu"})}
     assert findings({"accelerator": accelerator}, facts) == found
+
+
+@pytest.mark.parametrize(("autostart", "expected"), [("yes", ""), ("no", "warning pool, warning network")])
+def test_a_pool_or_network_that_does_not_start_at_boot_is_a_warning(autostart: str, expected: str) -> None:
+    info = f"State: running\nActive: yes\nPersistent: yes\nAutostart: {autostart}\nAvailable: {9 * GIB}"
+    parsed = parse_network(info, "<network><name>default</name><forward/><ip address='192.0.2.1'/></network>", "")
+    assert findings({}, {"pools": {"default": parse_pool(info)}, "networks": {"default": parsed}}) == expected
