@@ -196,7 +196,8 @@ def _refuse_weak_leave(
     later = unlisted.intersection((*notes.newcomers, *desired.unconfigured))
     missing = unlisted - later if size < len(desired.names) - len(later) else ()
     if missing or issues:
-        return membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)
+        blocked = membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)
+        return membership_refusals.with_rebuilds_first(blocked, name, observation, desired)
     return None
 
 

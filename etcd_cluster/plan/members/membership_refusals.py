@@ -12,13 +12,14 @@ from etcd_cluster.advice.actions import (
     Pulumi,
     RemoveMembers,
     RevertKeys,
+    rebuild_action,
 )
 from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.etcd.versions import Version
-from etcd_cluster.plan.questions import quorum_of
+from etcd_cluster.plan.questions import quorum_of, voting_entries
 from etcd_cluster.plan.refusals import (
     DATA,
     IDENTITY,
@@ -29,10 +30,10 @@ from etcd_cluster.plan.refusals import (
     set_aside,
 )
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.desired import DesiredMember
+from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.health import repair_action
 from etcd_cluster.state.member_fixes import find_cause_option, set_back_action
-from etcd_cluster.state.observed import Unreachable
+from etcd_cluster.state.observed import Observation, Unreachable
 
 CHANGE_WHEN_HEALTHY = "Change the members when the cluster is healthy."
 # Machines are replaced before the plan starts, so other members can be repaired only by a run
@@ -247,6 +248,23 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
         fix_option(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
         _status_option(stack),
     )
+
+
+def with_rebuilds_first(
+    blocked: Refusal, name: str, observation: Observation, desired: Desired
+) -> Refusal:
+    """Return the refusal to replace a VM, with a first option to rebuild VMs that lost their data.
+
+    Once some VMs have a change, its revert is blocked like the change itself.
+    """
+    vms = {member.name for member in desired.members if member.data_volume}
+    voters = {entry.name for entry in voting_entries(observation.member_list)}
+    empty = {host.name for host in observation.hosts if not host.data} & vms & (voters - {name})
+    if name not in vms or not empty:
+        return blocked
+    note = "A VM with a new `rebuild` is replaced first, and gets its data from the other members."
+    rebuild = fix_option(*map(rebuild_action, sorted(empty)), UP, note=note)
+    return copy_with(blocked, fix=(rebuild, *blocked.fix))
 
 
 def _without_quorum(

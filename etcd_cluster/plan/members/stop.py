@@ -56,6 +56,7 @@ def refuse_stop(
     refusal = membership_refusals.stopping_needed_member(
         name, size, healthy_others, issues, desired.stack, has_learner=has_learner
     )
+    refusal = membership_refusals.with_rebuilds_first(refusal, name, observation, desired)
     return copy_with(refusal, retryable=_is_join_expected(desired, voter_urls))
 
 
