@@ -8,8 +8,9 @@ from xml.etree import ElementTree
 
 import pulumi
 
-from etcd_cluster.common.invocation import quoted_pulumi
-from etcd_cluster.common.text_layout import with_commands
+from etcd_cluster.advice.actions import UP, ByHand, Local, RevertKeys
+from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.hypervisors.domains import Check, description_of, list_domains, remove_own_domain
 from etcd_cluster.hypervisors.facts import parsing_virsh
@@ -48,13 +49,10 @@ async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> Non
         gone, xml, _ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml):
             other = name.removeprefix(f"{prefix}-").removesuffix("-vm")
-            raise HypervisorError(
-                f"{other} has the MAC address {mac} on {uri}, so no VM is created for {member}.\n"
-                "A member cannot be renamed: "
-                f"if {member} is the same member, restore the name {other}.\n"
-                f"If {member} replaces {other}, remove {other} from the configuration "
-                f"and run {quoted_pulumi('up')}, then add {member} and run it again"
-            )
+            problem = f"{other} has the MAC address {mac} on {uri}, so {member} gets no VM"
+            note = f"A member cannot be renamed. To replace {other}, remove it in a run of its own."
+            fix = fix_option(RevertKeys(keys=(("members",),)), UP, note=note)
+            raise HypervisorError(problem_with_fix(problem, [fix]))
 
 
 async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, mac: str) -> None:
@@ -68,17 +66,18 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
             continue
         gone, xml, _ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml) and f" on {network}, " in description_of(xml):
-            shut_down = with_commands(
-                "Or, if the other cluster is not needed any more, save a snapshot of it, "
-                "and run on this machine",
-                virsh_line(uri, ("shutdown", name)),
-            )
-            raise HypervisorError(
+            problem = (
                 f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, "
-                f"so no VM is created for {member}.\n"
-                f"Write another `address` for {member}, and another `mac` if it has one.\n"
-                f"{shut_down}Then run {quoted_pulumi('up')} again"
+                f"so {member} gets no VM"
             )
+            text = f"write another `address` for {member}, and another `mac` if it has one"
+            shut_down = Local(command=virsh_line(uri, ("shutdown", name)))
+            when = "the other cluster is not needed any more, and you have a snapshot of it"
+            fix = (
+                fix_option(ByHand(task="change_address", text=text, members=(member,)), UP),
+                fix_option(shut_down, UP, when=when),
+            )
+            raise HypervisorError(problem_with_fix(problem, fix))
 
 
 def domain_hooks(uri: str, member: str, mac: str, before_stop: Check) -> pulumi.ResourceHookBinding:

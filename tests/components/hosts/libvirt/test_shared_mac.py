@@ -31,9 +31,7 @@ def test_no_vm_is_created_if_the_vm_of_another_member_has_its_mac_address(
 
     check("m2", "52:54:00:00:00:0a")
     check("n2", "52:54:00:00:00:0b")
-    with pytest.raises(
-        HypervisorError, match=r"m2 has the MAC address .*\n.* if n2 is the same member, restore the name m2"
-    ):
+    with pytest.raises(HypervisorError, match=r"(?s)m2 has the MAC address .*previous `members`.*cannot be renamed"):
         check("n2", "52:54:00:00:00:0a")
 
 
