@@ -17,7 +17,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import long_output, messages, saved_plans
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.guards import refuse_unreadable_state
-from etcd_cluster.components.hosts.hosts import check_before_vms
+from etcd_cluster.components.hosts.hosts import check_before_vms, without_deleted_vms
 from etcd_cluster.components.hosts.parallelism import handle_low_parallelism
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
 from etcd_cluster.components.members.release import files_to_upload
@@ -56,6 +56,7 @@ def prepare_run(late: LateSpec, state: RecordedState) -> PreparedRun:
     """Run the checks that need no Outputs, and fetch the releases. Raise RunError on a refusal."""
     with reviewed_refusals(late.spec.name, partial(known_changes, late, state)):
         adoption, phases = _settle_configuration(late, state)
+    state = without_deleted_vms(late.spec, state)
     return PreparedRun(
         late=late,
         state=state,

@@ -28,6 +28,15 @@ if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.all_vms import VirtualMachines
 
 
+def without_deleted_vms(spec: ClusterSpec, state: RecordedState) -> RecordedState:
+    """Return the state without the domains whose replacement has failed."""
+    if not spec.vm_members:
+        return state
+    from etcd_cluster.components.hosts.libvirt import survey  # noqa: PLC0415  only for VMs
+
+    return survey.without_pending_domains(spec, state)
+
+
 async def check_before_vms(spec: ClusterSpec, state: RecordedState) -> list[str]:
     """Check the hypervisors and the VMs that this run changes. Return warnings or raise RunError.
 
@@ -37,18 +46,18 @@ async def check_before_vms(spec: ClusterSpec, state: RecordedState) -> list[str]
         return []
     from etcd_cluster.components.hosts.libvirt import (  # noqa: PLC0415
         live_domains,
-        outdated_state,
+        misplaced_vms,
         preflight,
         protected_volumes,
-        running_members,
+        survey,
     )
 
     if spec.used_hypervisors:
         await preflight.refuse_unfit_hypervisors(spec, state)
-        await outdated_state.refuse_unrecorded_vms(spec, state)
-        await running_members.refuse_second_vms(spec, state)
-        live_domains.report_enlarged_volumes(spec, state)
-    cautions = await live_domains.check_live_domains(spec, state)
+    vms = await survey.survey_vms(spec, state)
+    await misplaced_vms.refuse_misplaced_vms(vms, spec, state)
+    live_domains.report_enlarged_volumes(spec, state)
+    cautions = live_domains.check_live_domains(vms.live_vms, spec, state)
     await protected_volumes.refuse_protected_volumes(spec, state)
     for caution in () if pulumi.runtime.is_dry_run() else cautions:
         messages.warn(caution)

@@ -5,8 +5,11 @@ import time
 from collections.abc import Awaitable, Callable
 from xml.etree import ElementTree
 
+from etcd_cluster.advice.actions import AGAIN, Local
+from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.hypervisors.facts import parsing_virsh
-from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh
+from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh, virsh_line
 
 Check = Callable[[], Awaitable[None]]  # raises an error to prevent a step
 SHUTDOWN_SECONDS = 180  # an emulated VM needs most of this to finish its first boot
@@ -40,11 +43,6 @@ async def is_running(uri: str, domain: str) -> bool:
     return domain in await list_domains(uri)
 
 
-async def is_defined(uri: str, domain: str) -> bool:
-    """Return whether the hypervisor has the domain in any state, or raise HypervisorError."""
-    return domain in await list_domains(uri, "--all")
-
-
 async def list_domains(uri: str, *options: str) -> list[str]:
     """Return the names that `virsh list` prints. Raise HypervisorError if it fails."""
     failed, names, reason = await virsh(uri, "list", *options, "--name")
@@ -59,16 +57,16 @@ async def remove_own_domain(uri: str, domain: str, description: str, before_stop
     Raise HypervisorError if it belongs to another member or cluster than `description` names.
     If it is running, `before_stop` is called first, and raises an error to keep it.
     """
-    if not await is_defined(uri, domain):
+    if domain not in await list_domains(uri, "--all"):
         return False
     failed, xml, reason = await virsh(uri, "dumpxml", domain)
     if failed:
         raise HypervisorError(f"{uri} did not describe the domain {domain}: {reason}")
     if not has_same_owner(description_of(xml), description):
-        raise HypervisorError(
-            f"{uri} has a domain {domain} that this stack did not create: "
-            "rename the cluster, or remove the domain by hand"
-        )
+        rename = Local(command=virsh_line(uri, ("domrename", domain, f"{domain}-other")))
+        fix = fix_option(rename, AGAIN, note="libvirt renames only a domain that is shut off.")
+        problem = f"{uri} has a domain {domain} that this stack did not create"
+        raise HypervisorError(problem_with_fix(problem, [fix]))
     if await is_running(uri, domain):
         await before_stop()
         await _shut_down(uri, domain)

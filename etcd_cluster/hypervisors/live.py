@@ -23,8 +23,18 @@ from etcd_cluster.stack.vms import RecordedDomain, RecordedVolume, recorded_doma
 from etcd_cluster.state.desired import Desired
 
 DOMAINS = ("list", "--all", "--uuid")
+NAMES = ("list", "--all", "--name")
+RUNNING_NAMES = ("list", "--name")
 ACTIVE_POOLS = ("pool-list", "--name")
 ACTIVE_NETWORKS = ("net-list", "--name")
+
+
+class DomainList(NamedTuple):
+    """The domains of a hypervisor."""
+
+    uuids: Collection[str]
+    names: Collection[str]
+    running: Collection[str]  # the names of those that run or are paused
 
 
 class Disk(NamedTuple):
@@ -82,6 +92,9 @@ class LiveVm:
         return next(filter(None, map(source.get, ("file", "dev", "volume", "name"))), "")
 
 
+type Readings = dict[str, LiveVm | HypervisorError]  # by the name of the member
+
+
 def _sources(disk: Element) -> Iterator[Element]:
     yield from disk.iterfind("source")
     for backing in disk.iterfind("backingStore"):
@@ -96,21 +109,33 @@ def read_recorded_domains(desired: Desired) -> dict[str, RecordedDomain]:
         return {}
 
 
-async def read_vms(domains: Collection[RecordedDomain]) -> dict[str, LiveVm | HypervisorError]:
+async def read_vms(domains: Collection[RecordedDomain]) -> Readings:
     """Return each VM's live state in libvirt, or the error from reading it, by member name."""
+    _, vms = await read_domain_lists((), domains)
+    return vms
 
-    async def read(uri: str) -> dict[str, LiveVm | HypervisorError]:
+
+async def read_domain_lists(
+    uris: Collection[str], domains: Collection[RecordedDomain]
+) -> tuple[dict[str, DomainList], Readings]:
+    """Return the domains of each hypervisor that answers, and the live state of `domains`."""
+    domain_lists = {}
+    vms: Readings = {}
+
+    async def read(uri: str) -> None:
         own = [domain for domain in domains if domain.uri == uri]
-        commands = [DOMAINS, ACTIVE_POOLS, ACTIVE_NETWORKS]
+        lists = [DOMAINS, NAMES, RUNNING_NAMES]
+        commands = [*lists, ACTIVE_POOLS, ACTIVE_NETWORKS]
         commands += [command for domain in own for command in _commands(domain)]
         try:
             replies = await virsh_batch(uri, list(dict.fromkeys(commands)))
-            return {domain.member: _live_vm(domain, replies) for domain in own}
+            domain_lists[uri] = DomainList(*map(replies.lines, lists))
+            vms.update({domain.member: _live_vm(domain, replies) for domain in own})
         except HypervisorError as error:
-            return {domain.member: HypervisorError(str(error)) for domain in own}
+            vms.update({domain.member: HypervisorError(str(error)) for domain in own})
 
-    results = await asyncio.gather(*map(read, {domain.uri for domain in domains}))
-    return {member: vm for result in results for member, vm in result.items()}
+    await asyncio.gather(*map(read, {*uris, *(domain.uri for domain in domains)}))
+    return domain_lists, dict(sorted(vms.items()))
 
 
 def _commands(domain: RecordedDomain) -> Iterator[VirshCommand]:

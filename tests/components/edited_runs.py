@@ -137,8 +137,7 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
             patch(f"{hooks}_resource_hook", lambda _: registered),
             patch(f"{hooks}_error_hook", lambda _: registered),
             patch("etcd_cluster.components.prechecks.refuse_like_preview", predict),
-            patch("etcd_cluster.components.hosts.libvirt.live_domains.check_live_domains", AsyncMock(return_value=[])),
-            patch("etcd_cluster.components.hosts.libvirt.outdated_state.refuse_unrecorded_vms", AsyncMock()),
+            patch("etcd_cluster.hypervisors.live.read_domain_lists", AsyncMock(return_value=({}, {}))),
             patch("etcd_cluster.stack.export.export_stack", return_value={}),
         ):
             await pulumi.runtime.stack.run_pulumi_func(EtcdCluster)

@@ -206,7 +206,7 @@ def create_no_second_vm_while_the_first_one_runs(stack: Stack, home: Path) -> No
     recorded = resources()
 
     for refused in (stack.run(*refresh_of_the_manual()).text, stack.failed_up()):
-        assert "the VM of h3 still answers" in refused
+        assert "the machine of h3 still answers" in refused
     assert (vms(3), resources()) == ({}, recorded)
     assert_complete()
 

@@ -1,10 +1,9 @@
 """Compares the domains that a run replaces or deletes with the state, before anything changes.
 
-It also runs with `probe: false`. A run that keeps all domains asks no hypervisor.
+It also runs with `probe: false`.
 """
 
-from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from collections.abc import Iterator
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.common.quantities import parse_size
@@ -15,42 +14,28 @@ from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors import drift
-from etcd_cluster.hypervisors.live import LiveVm, read_vms
-from etcd_cluster.hypervisors.virsh import HypervisorError
+from etcd_cluster.hypervisors.live import LiveVm, Readings
 from etcd_cluster.review.changes import DATA_DISK
-from etcd_cluster.stack.pulumi_run import current_run
-from etcd_cluster.stack.vms import VOLUME, recorded_domains
+from etcd_cluster.stack.vms import VOLUME
 from etcd_cluster.state.recorded import MEMBERSHIP, of_type
 
-Readings = Mapping[str, LiveVm | HypervisorError]
 
-
-async def check_live_domains(spec: ClusterSpec, state: RecordedState) -> list[str]:
+def check_live_domains(readings: Readings, spec: ClusterSpec, state: RecordedState) -> list[str]:
     """Check the VMs that this run replaces or deletes, and return warnings about them.
 
     Raise RunError if a replacement would lose data that must survive.
     """
-    if drift.CHECK in spec.configuration.preflight.skip or not current_run().applies_configuration:
-        return []
     works = {name: RecordedVm(name, spec, state).work for name in spec.vm_members}
-    busy = {spec.vm_members[name].hypervisor for name, work in works.items() if work.domain}
-    asked, changed, with_data = [], set(), set()
-    for name, domain in recorded_domains(state.resources, state.cluster).items():
-        work = works.get(name)
-        if not work or domain.hypervisor in busy or work.domain:  # a new VM shares its image
-            configured = spec.hypervisors.get(domain.hypervisor)
-            asked.append(replace(domain, uri=configured.uri) if configured else domain)
-        if work and not work.domain:
-            continue
-        changed.add(name)
-        keeps_volumes = work and not (work.root_volume or work.data_volume)
-        if keeps_volumes and state.command(f"-{name}{MEMBERSHIP}").urn:
-            with_data.add(name)
-    readings = dict(sorted((await read_vms(asked)).items()))
-    vms = {name: vm for name, vm in readings.items() if name in changed}
+    vms = {name: vm for name, vm in readings.items() if name not in works or works[name].domain}
+    with_data = {
+        name
+        for name in vms.keys() & works.keys()
+        if not (works[name].root_volume or works[name].data_volume)
+        and state.command(f"-{name}{MEMBERSHIP}").urn
+    }
     results = [drift.refuse_replacement(name, vms[name]) for name in sorted(with_data)]
     results += _refuse_larger_volume(vms, spec, state)
-    if busy and not any(results):
+    if any(work.domain for work in works.values()) and not any(results):
         results += _refuse_deleted_uploads(readings, state)
     if refusals := [refusal for refusal in results if refusal]:
         is_alone = len(spec.members) == 1

@@ -18,11 +18,12 @@ from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.domains import domain_name
+from etcd_cluster.hypervisors.placement import VmRecord
 from etcd_cluster.hypervisors.vm_address import VmAddress
 from etcd_cluster.hypervisors.work import VmWork
 from etcd_cluster.stack.renamed import token_prefix
-from etcd_cluster.stack.vms import DOMAIN, SHORT, VOLUME
-from etcd_cluster.state.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
+from etcd_cluster.stack.vms import DOMAIN, SHORT, VOLUME, hypervisor_of
+from etcd_cluster.state.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT, VACATE
 
 ADDRESS = "-address"  # name suffix of the command that reserves a VM's address
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
@@ -125,6 +126,28 @@ class RecordedVm:
             reservation=bool(self.hypervisor.network) and not is_reserved,
             freed_memory=int(self._outputs(DOMAIN, "domain").get("memory", 0)) if stays else 0,
             is_established=stays and self._is_in_cluster,
+        )
+
+    @property
+    def recorded_hypervisor(self) -> str:
+        """The name of the hypervisor with the VM's volumes, or else of the configured one."""
+        recorded = hypervisor_of(self.member, self.state.resources, self.state.cluster)
+        return recorded or self.declared.hypervisor
+
+    @property
+    def record(self) -> VmRecord:
+        """The facts from which `classify` finds the VM's placement."""
+        state, uri = self.state, self.hypervisor.uri
+        hypervisor = state.recorded(HYPERVISOR, f"-{self.recorded_hypervisor}")
+        existing_hosts = state.recorded_input(f"-{self.member}{VACATE}").members
+        is_moving = any(host.address != str(self.declared.address) for host in existing_hosts)
+        return VmRecord(
+            domain=domain_name(recorded_prefix(state), self.member),
+            uri=uri,
+            recorded_uri=hypervisor.outputs.get("uri", uri),
+            uuid=self._outputs(DOMAIN, "domain").get("id", ""),
+            has_data_volume=bool(self._outputs(VOLUME, "data")),
+            has_joined=bool(state.command(f"-{self.member}{MEMBERSHIP}").urn) and not is_moving,
         )
 
     def expected_host(self, late: LateSpec) -> SshTarget:
