@@ -19,7 +19,8 @@ from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.stack.pulumi_arguments import parse_pulumi_arguments
 
-# Starts the commands of the Pulumi program. Its last argument is the address of the engine.
+# Starts the commands of the Pulumi program. Its last argument is the address of the engine, like
+# that of the language host, which starts the program.
 PLUGIN = "pulumi-resource-command"
 ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
 WITHOUT_TABLE = {"--non-interactive", "--diff", "--json"}
@@ -33,7 +34,8 @@ class PulumiRun:
     """The Pulumi run that started this process. All fields are empty if there is none."""
 
     engine: str = ""  # the engine's address; set only for commands of the Pulumi program
-    started_at: float = 0
+    # The same for the program and its commands: Pulumi's process ID and the engine's address.
+    identity: str = ""
     subcommand: str = ""  # such as "up" or "destroy", never an alias
     options: Mapping[str, str] = field(default_factory=dict)  # as in PulumiArguments
     has_terminal: bool = False
@@ -134,21 +136,22 @@ def current_run() -> PulumiRun:
     """
     import psutil  # noqa: PLC0415  slow to import
 
-    engine = ""
+    engine = address = ""
     with suppress(psutil.Error, OSError):
         for process in psutil.Process().parents():
             program, *arguments = process.cmdline() or [""]
-            if Path(program).name == PLUGIN and arguments and ADDRESS.fullmatch(arguments[-1]):
-                engine = arguments[-1]
-            elif Path(program).name == "pulumi":
+            if Path(program).name == "pulumi":
                 subcommand, options = parse_pulumi_arguments(arguments)
                 file = options.get("--config-file")
                 return PulumiRun(
                     engine=engine,
-                    started_at=process.create_time(),
+                    identity=f"{process.pid} {address}",
                     subcommand=subcommand,
                     options=options,
                     has_terminal=process.terminal() is not None,
                     config_file=Path(process.cwd(), file) if file else None,
                 )
-    return PulumiRun(engine=engine)
+            if arguments and ADDRESS.fullmatch(arguments[-1]):
+                address = arguments[-1]
+                engine = address if Path(program).name == PLUGIN else engine
+    return PulumiRun(engine=engine, identity=engine)

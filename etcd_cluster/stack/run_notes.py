@@ -9,12 +9,12 @@ from etcd_cluster.stack.pulumi_run import current_run
 
 def write_run_note(topic: str, text: str = "yes") -> None:
     """Store text for the other processes of this Pulumi run. They must work without it."""
-    with suppress(OperationError):
-        local_notes.write_note(topic, f"{current_run().started_at}\n{text}")
+    if identity := current_run().identity:
+        with suppress(OperationError):
+            local_notes.write_note(topic, f"{identity}\n{text}")
 
 
 def read_run_note(topic: str) -> str:
     """Return the text that a process of this Pulumi run has stored under `topic`, or ""."""
-    started_at = current_run().started_at
     written_in, _, text = local_notes.read_note(topic).partition("\n")
-    return text if started_at and written_in == str(started_at) else ""
+    return text if written_in == current_run().identity else ""

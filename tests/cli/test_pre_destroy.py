@@ -95,9 +95,9 @@ def test_volumes_that_the_configuration_protects_again_are_not_deleted(
         destroy(tmp_path, monkeypatch, applied_configuration=record)
 
 
-def start_run(monkeypatch: pytest.MonkeyPatch, subcommand: str, started_at: float) -> None:
+def start_run(monkeypatch: pytest.MonkeyPatch, subcommand: str, identity: int) -> None:
     for module in (run_notes, checks):
-        monkeypatch.setattr(module, "current_run", lambda: PulumiRun(subcommand=subcommand, started_at=started_at))
+        monkeypatch.setattr(module, "current_run", lambda: PulumiRun(subcommand=subcommand, identity=str(identity)))
 
 
 def test_the_volumes_of_a_program_are_deleted_only_if_this_run_has_read_it(tmp_path: Path, monkeypatch) -> None:

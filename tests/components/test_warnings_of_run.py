@@ -15,8 +15,8 @@ class StackResource:
 @pytest.mark.parametrize("warn", [messages.warn, diagnostics.warn])
 def test_a_warning_counts_only_in_its_own_run(warn, tmp_path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    for started_at in (1.0, 2.0):
-        run, root = PulumiRun(engine="127.0.0.1:1", started_at=started_at), StackResource()
+    for identity in ("1", "2"):
+        run, root = PulumiRun(engine="127.0.0.1:1", identity=identity), StackResource()
         monkeypatch.setattr(run_warnings, "current_run", lambda run=run: run)
         monkeypatch.setattr(run_notes, "current_run", lambda run=run: run)
         monkeypatch.setattr(pulumi.runtime, "get_root_resource", lambda root=root: root)

@@ -54,10 +54,10 @@ def test_the_file_does_not_count_if_the_run_overrides_its_environment(configure,
 
 def test_a_program_allows_it_only_for_the_run_in_which_it_has_said_so(configure, monkeypatch) -> None:
     configure(name="c", on_leave="delete_data")
-    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(started_at=1))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="1"))
     assert not deletions.may_delete_data(IN_PROGRAM)
     deletions.note_deletion_allowed(IN_PROGRAM.stack, "c")
     assert deletions.may_delete_data(IN_PROGRAM)
     assert not deletions.may_delete_data(copy_with(IN_PROGRAM, cluster="neighbour"))
-    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(started_at=2))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="2"))
     assert not deletions.may_delete_data(IN_PROGRAM)

@@ -22,11 +22,12 @@ PROGRAM = """
     from pulumi_command import local
     from etcd_cluster.components.engine import sdk, stack_state
     from etcd_cluster.config.load import _read_stack_config
+    from etcd_cluster.stack.pulumi_run import current_run
 
     parent = pulumi.ComponentResource("a:b:Parent", "parent", opts=pulumi.ResourceOptions(protect=True))
     child = pulumi.ComponentResource("a:b:Child", "child", opts=pulumi.ResourceOptions(parent=parent))
     free = pulumi.Stash("free", input=pulumi.Output.secret("hidden"))
-    local.Command("reports", create=f"{sys.executable} command.py", logging="none")
+    local.Command("reports", create=f"{sys.executable} command.py {current_run().identity!r}", logging="none")
 
     try:
         stack_state.last_outputs("other")
@@ -59,10 +60,11 @@ DURING_A_WRITE = """
     pulumi.export("waits", time.sleep.call_count)
 """
 COMMAND = """
+import sys
 from etcd_cluster.stack.pulumi_run import current_run, resource_urn
 
 run = current_run()
-run.report(f"typed: {run.typed_command} {'--skip-preview' in run.options} {run.started_at > 0}", "WARNING")
+run.report(f"typed: {run.typed_command} {'--skip-preview' in run.options} {run.identity == sys.argv[1]}", "WARNING")
 run.report("own section", "WARNING", resource_urn("organization/test/test", "command:local:Command::reports"))
 show_status = run.add_row("etcd:cluster:Step", "restart m1")
 show_status("begun")
@@ -129,7 +131,7 @@ def test_a_secret_from_a_file_arrives_as_the_tests_of_its_decoding_assume(runs: 
     assert json.loads(runs.outputs["files"]) == list(map(as_pulumi_reads, FILES))
 
 
-def test_a_command_finds_its_run_and_reports_to_the_engine(runs: Runs) -> None:
+def test_a_command_finds_the_run_of_its_program_and_reports_to_the_engine(runs: Runs) -> None:
     assert "warning: typed: 'pulumi up' True True" in runs.first.partition("Diagnostics:")[2]
 
 

@@ -18,11 +18,10 @@ from etcd_cluster.preflight.run import (
     run_preflight,
 )
 from etcd_cluster.ssh.connections import Connections
-from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.cache import SharedResult
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.lock import lock_name
-from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.run_notes import read_run_note, write_run_note
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import BrokenLink
 
@@ -80,12 +79,8 @@ def _unreported(desired: Desired, subjects: set[str]) -> set[str]:
     A subject is a host name or the text of a fix. Each member has its own preflight command, and
     one that starts late checks all hosts again and would otherwise repeat the warnings.
     """
-    run = current_run()
-    if not run.engine:
-        return subjects
-    mark = f"{run.engine} {run.started_at}"
     topics = {one: f"{lock_name(desired)} preflight reported {one}" for one in subjects}
-    unreported = {one for one in subjects if local_notes.read_note(topics[one]) != mark}
+    unreported = {one for one in subjects if not read_run_note(topics[one])}
     for one in unreported:
-        local_notes.write_note(topics[one], mark)
+        write_run_note(topics[one])
     return unreported

@@ -55,7 +55,7 @@ def test_a_host_that_denies_access_stops_a_destroy_until_its_loss_is_confirmed(h
 
 def test_an_up_needs_the_logins_only_if_it_removes_the_whole_cluster(tmp_path, monkeypatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(subcommand="up", started_at=1))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(subcommand="up", identity="1"))
     with pytest.raises(RefusalError):
         check(Silent("m1", refused=True), None)
     deletions.note_protect_data("s", "c", is_protected=True)

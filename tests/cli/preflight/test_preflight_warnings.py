@@ -6,12 +6,14 @@ import pytest
 
 from etcd_cluster.cli.preflight import checks
 from etcd_cluster.preflight.finding import Finding
+from etcd_cluster.stack import run_notes
 from etcd_cluster.stack.cache import SharedResult
 from etcd_cluster.stack.pulumi_run import PulumiRun
 from etcd_cluster.state.desired import Desired
 
 SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "fix": "use a faster disk"}
 FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "fix": ""}
+DESIRED = Desired(cluster="c", stack="o/p/s", members=())
 FINDINGS = (Finding(host="m1", **SLOW), Finding(host="m2", **SLOW), Finding(host="m3", **FAST))
 
 
@@ -28,14 +30,14 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
         "results_without_waiting",
         lambda *_, **__: (FINDINGS, {name: SharedResult("", "[]") for name in ("m1", "m2", "m3")}),
     )
-    checks.check_without_waiting(None, "m1", again=False)
+    checks.check_without_waiting(DESIRED, "m1", again=False)
     assert reported == ["preflight of m1, m2: p99 is 68 ms.\nUse a faster disk."]
 
 
 def test_a_member_that_waited_for_its_host_reports_only_the_warnings_of_this_host(monkeypatch, reported) -> None:
     monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: FINDINGS)
-    checks.check_after_boot(None, "m2", again=False)
-    checks.check_after_boot(None, "m3", again=False)
+    checks.check_after_boot(DESIRED, "m2", again=False)
+    checks.check_after_boot(DESIRED, "m3", again=False)
     assert reported == ["preflight of m2: p99 is 68 ms.\nUse a faster disk."]
 
 
@@ -45,9 +47,9 @@ def test_a_host_that_one_run_checks_twice_is_reported_once_and_again_by_the_next
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     (tmp_path / "etcd-cluster/locks").mkdir(parents=True)
     monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: FINDINGS)
-    for started_at, count in ((1, 1), (1, 1), (2, 2)):
-        monkeypatch.setattr(checks, "current_run", partial(PulumiRun, engine="127.0.0.1:1", started_at=started_at))
-        checks.check_after_boot(Desired(cluster="c", stack="o/p/s", members=()), "m2", again=False)
+    for identity, count in (("1", 1), ("1", 1), ("2", 2)):
+        monkeypatch.setattr(run_notes, "current_run", partial(PulumiRun, identity=identity))
+        checks.check_after_boot(DESIRED, "m2", again=False)
         assert len(reported) == count
 
 
@@ -59,10 +61,9 @@ def test_hosts_share_the_advice_even_if_their_numbers_differ_and_they_boot_at_di
     passed = {name: SharedResult("", "[]") for name in ("m1", "m2")}
     monkeypatch.setattr(checks, "results_without_waiting", lambda *_, **__: (findings, passed))
     monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: findings)
-    monkeypatch.setattr(checks, "current_run", partial(PulumiRun, engine="127.0.0.1:1"))
-    desired = Desired(cluster="c", stack="o/p/s", members=())
-    checks.check_without_waiting(desired, "m1", again=False)
-    checks.check_after_boot(desired, "m3", again=False)
+    monkeypatch.setattr(run_notes, "current_run", partial(PulumiRun, identity="1"))
+    checks.check_without_waiting(DESIRED, "m1", again=False)
+    checks.check_after_boot(DESIRED, "m3", again=False)
     assert reported == [
         "preflight of m1: p99 is 10 ms.\nm2: p99 is 20 ms.\nUse a faster disk.",
         "preflight of m3: p99 is 30 ms.",
