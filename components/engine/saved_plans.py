@@ -4,7 +4,6 @@ Pulumi compares each resource with the preview that saved the plan. Resource opt
 same in both, and the preview must leave every value unknown that could change later.
 """
 
-import os
 from functools import cache
 from typing import Any
 
@@ -15,7 +14,6 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.stack.pulumi_run import current_run
 
 OPTIONS = {"--save-plan", "--plan", "--strict"}
-VARIABLES = {"PULUMI_OPTION_SAVE_PLAN", "PULUMI_OPTION_PLAN", "PULUMI_OPTION_STRICT"}
 # From this version on, a secret input must also be secret in the saved plan. pulumi-command
 # 1.2 cannot return an unknown secret, except as `connection`.
 COMPARES_SECRECY = "3.279.0"
@@ -76,4 +74,4 @@ def _warn_if_plan_is_refused() -> None:
 
 def is_bound_to_plan() -> bool:
     """Return whether this run saves or applies a Pulumi update plan (`--save-plan`, `--plan`)."""
-    return bool(OPTIONS & current_run().options.keys() or VARIABLES & os.environ.keys())
+    return bool(OPTIONS & current_run().options.keys())

@@ -15,7 +15,7 @@ import yaml
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.decoding import MALFORMED, read_user_text
 from etcd_cluster.common.stack_names import full_name
-from etcd_cluster.stack.pulumi_cli import CONFIG_FILE
+from etcd_cluster.stack.pulumi_arguments import CONFIG_FILE
 from etcd_cluster.stack.pulumi_run import current_run
 
 PROJECT_FILES = ("Pulumi.yaml", "Pulumi.yml")

@@ -1,4 +1,4 @@
-"""Parses the command line of Pulumi into its subcommand and options. Pure.
+"""Parses the command line and the variables of Pulumi into its subcommand and options. Pure.
 
 Only a list of options tells whether the next argument is a value, as in `-m destroy`.
 tests/toolchain/test_command_line.py compares the lists here with the help of the real CLI.
@@ -23,6 +23,8 @@ LONG_NAMES = {
     "-s": "--stack", "-t": "--target", "-v": "--verbose", "-x": "--exclude",
 }  # fmt: skip
 FALSE = {"0", "f", "false"}
+VARIABLE_PREFIX = "PULUMI_OPTION_"  # PULUMI_OPTION_SAVE_PLAN is the default of --save-plan
+CONFIG_FILE = f"{VARIABLE_PREFIX}CONFIG_FILE"  # it suits only one stack
 
 
 class PulumiArguments(NamedTuple):
@@ -33,10 +35,20 @@ class PulumiArguments(NamedTuple):
     options: Mapping[str, str]
 
 
-def parse_pulumi_arguments(arguments: Sequence[str]) -> PulumiArguments:
-    """Parse the arguments that follow `pulumi`. An unknown option counts as a switch."""
+def parse_pulumi_arguments(
+    arguments: Sequence[str], variables: Mapping[str, str]
+) -> PulumiArguments:
+    """Parse the arguments that follow `pulumi`, which override its environment `variables`.
+
+    An unknown option counts as a switch. The variable for --config-file is left out, because every
+    command that we start or suggest inherits it.
+    """
     positional: list[str] = []
-    options: dict[str, str] = {}
+    options = {
+        "--" + name.removeprefix(VARIABLE_PREFIX).lower().replace("_", "-"): value
+        for name, value in variables.items()
+        if name.startswith(VARIABLE_PREFIX) and name != CONFIG_FILE and value
+    }
     remaining = iter(arguments)
     for argument in remaining:
         if argument == "--":

@@ -15,11 +15,11 @@ from threading import Thread
 
 from etcd_cluster.stack.checkpoint import read_between_writes
 from etcd_cluster.stack.passphrase import ask_after, passphrase_variables, typed_passphrase
+from etcd_cluster.stack.pulumi_arguments import CONFIG_FILE
 from etcd_cluster.stack.pulumi_run import current_run
 
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
-CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # overrides the stack file, so it suits only one stack
 READ_STATE = ("stack", "export", "--show-secrets")
 READ_CONFIG = ("config", "--json", "--show-secrets")
 # These take as long as their hosts or downloads need, while the user waits for them.

@@ -141,7 +141,7 @@ def current_run() -> PulumiRun:
         for process in psutil.Process().parents():
             program, *arguments = process.cmdline() or [""]
             if Path(program).name == "pulumi":
-                subcommand, options = parse_pulumi_arguments(arguments)
+                subcommand, options = parse_pulumi_arguments(arguments, os.environ)
                 file = options.get("--config-file")
                 return PulumiRun(
                     engine=engine,

@@ -31,4 +31,19 @@ from etcd_cluster.stack.pulumi_arguments import parse_pulumi_arguments
     ],
 )
 def test_only_the_subcommand_says_what_a_run_does(line: str, subcommand: str, options: dict[str, str]) -> None:
-    assert parse_pulumi_arguments(shlex.split(line)) == (subcommand, options)
+    assert parse_pulumi_arguments(shlex.split(line), {}) == (subcommand, options)
+
+
+@pytest.mark.parametrize(
+    ("variables", "line", "options"),
+    [
+        ({"PULUMI_OPTION_TARGET_REPLACE": "a,b"}, "up", {"--target-replace": "a,b"}),
+        ({"PULUMI_OPTION_OVERRIDE_ENV": "a=b", "PULUMI_HOME": "c"}, "up", {"--override-env": "a=b"}),
+        ({"PULUMI_OPTION_STACK": "a"}, "up -s b", {"--stack": "b"}),
+        ({"PULUMI_OPTION_STRICT": "TRUE"}, "up", {"--strict": "TRUE"}),
+        ({"PULUMI_OPTION_STRICT": "true"}, "up --strict=false", {}),
+        ({"PULUMI_OPTION_STRICT": "False", "PULUMI_OPTION_DIFF": "0", "PULUMI_OPTION_REPLACE": ""}, "up", {}),
+    ],
+)
+def test_a_variable_is_the_default_of_its_option(variables: dict[str, str], line: str, options) -> None:
+    assert parse_pulumi_arguments(shlex.split(line), variables).options == options
