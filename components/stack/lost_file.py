@@ -33,7 +33,7 @@ def way_back(applied: Values | None) -> Fix:
     refresh = Pulumi(arguments=("config", "refresh", "--force"))
     fix = [
         fix_option(copy, PREVIEW, when="you have a copy of the file"),
-        fix_option(refresh, PREVIEW, when="no update has failed since the file was lost"),
+        fix_option(refresh, PREVIEW, when="no update or refresh has run since it was lost"),
     ]
     if applied is None:
         return tuple(fix)
