@@ -80,6 +80,9 @@ class Pulumi(Record):
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
+        if self == DESTROY and (cluster := SUBJECT.get().cluster_option):  # the stack has more
+            lead = f"remove the cluster {cluster} from the program. Then, {IN_PROJECT}"
+            return with_commands(lead, pulumi_line("up"))
         return with_commands(IN_PROJECT, pulumi_line(*self.arguments))
 
 
