@@ -9,7 +9,7 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import recorded_member
 from etcd_cluster.components.stack.recorded_state import RecordedState
-from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.client_hosts.hosts import client_host_name, machine_fingerprint
@@ -33,22 +33,29 @@ def refuse_moved_clients(
             delivered = state.rollout.client_hosts.get(client_host_name(client_name, name))
             if client.hosts[name].address or not (delivered and recorded):
                 continue
-            if isinstance(member, SshMember) and _leaves_client(member, recorded, delivered):
+            if _leaves_client(member, recorded, delivered):
                 place = ("clients", client_name, "hosts", name)
-                new_login = {**dict(member), "address": member.login_address}
                 problem = (
                     f"{name} moves from {recorded.address} to {member.address}, and "
                     f"{key_path(place)} does not say on which of these hosts the client runs"
                 )
-                fix = [
-                    _login_option(place, recorded.host, "the client stays on the previous host"),
-                    _login_option(place, new_login, "the client moves too"),
-                ]
+                fix = [_login_option(place, recorded.host, "the client stays on the previous host")]
+                if isinstance(member, SshMember):
+                    new_login = {**dict(member), "address": member.login_address}
+                    fix.append(_login_option(place, new_login, "the client moves too"))
+                else:  # a VM has no host key yet
+                    problem += (
+                        ". To move it to the VM, first let it stay, and later remove its login"
+                    )
                 raise messages.RefusedRunError(problem_with_fix(problem, fix))
 
 
-def _leaves_client(member: SshMember, recorded: RecordedMember, client: Delivered) -> bool:
-    """Return whether the member gets another address, unless it returns to its client's host."""
+def _leaves_client(
+    member: SshMember | LibvirtMember, recorded: RecordedMember, client: Delivered
+) -> bool:
+    """Return whether the member gets a VM or another address, and not its client's host."""
+    if isinstance(member, LibvirtMember):
+        return True
     machine = machine_fingerprint(str(member.login_address), member.host_key)
     return recorded.address != str(member.address) and client.machine != machine
 

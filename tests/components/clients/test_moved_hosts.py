@@ -9,7 +9,7 @@ from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.client_hosts.hosts import client_host_name, machine_fingerprint
 from etcd_cluster.state.recorded import LOCAL_COMMAND, ROLLOUT, VACATE
-from tests.components.stacks import RELEASE, existing, host_key, recorded_state
+from tests.components.stacks import VIRTUAL, existing, host_key, recorded_state, virtual
 from tests.helpers.wrapping import one_line
 
 PREVIOUS = existing("m1")["m1"]
@@ -27,7 +27,7 @@ def check(member: dict, client_host: dict, client_on: dict = PREVIOUS) -> None:
         resources={f"urn::c{end}": {"type": LOCAL_COMMAND, "outputs": outputs[end]} for end in outputs}
     )
     clients = {"app": {"directory": "/etc/app", "hosts": {"m1": client_host}}}
-    spec = parse({"name": "c", "release": RELEASE, "members": {"m1": member}, "clients": clients})
+    spec = parse(VIRTUAL | {"members": {"m1": member}, "clients": clients})
     refuse_moved_clients(spec, recorded, ["m1"])
 
 
@@ -37,6 +37,11 @@ def test_the_refusal_offers_both_hosts() -> None:
     stays, moves = one_line(str(refusal.value)).split("If the client moves too")
     assert f"clients.app.hosts.m1.address {PREVIOUS['address']}" in stays
     assert "clients.app.hosts.m1.address 192.0.2.99" in moves
+
+
+def test_a_member_that_becomes_a_vm_does_not_take_its_client_along() -> None:
+    with pytest.raises(pulumi.RunError, match=f"clients.app.hosts.m1.address {PREVIOUS['address']}"):
+        check(virtual("m1")["m1"], {})
 
 
 @pytest.mark.parametrize("host", [PREVIOUS, MOVED], ids=["stays", "moves"])
