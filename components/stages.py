@@ -43,7 +43,6 @@ from etcd_cluster.components.stack import protection
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.recorded_state import record_begun_run
 from etcd_cluster.stack.client_directories import ClientFiles
-from etcd_cluster.stack.deletions import note_deletion_allowed, note_protect_data
 from etcd_cluster.state.client_copies import ExpiryByClient
 
 
@@ -92,6 +91,7 @@ class Clients(NamedTuple):
 
 def create_sentinel(context: StageContext, resource_name: str) -> pulumi.Resource:
     """Store the cluster's name. Stop `pulumi up` if the company CA must sign its CAs first."""
+    protection.declare_cluster(context.run.late.spec)
     sentinel = protection.create_sentinel(resource_name, context.run.state, context.child())
     if context.run.signatures.is_awaited:
         request_first_signatures(context.run.late.spec, context.child())
@@ -224,9 +224,6 @@ def create_destroy_safeguards(
         installed = [sentinel, hosts, parts.pki, *parts.members.values()]
         after_memberships = context.child(hosts.complete, *installed, *parts.rollout.memberships)
         check_adoption_on_destroy(spec.name, hosts, after_memberships)
-    if spec.configuration.on_leave == "delete_data":
-        note_deletion_allowed(pulumi.get_stack(), spec.name)
-    note_protect_data(pulumi.get_stack(), spec.name, is_protected=spec.machine.protect_data)
     everything = [hosts.complete, *descendants(context.parent)]
     removal = client_files.remove_with_stack(spec.name, clients.files, context.child(*everything))
     backup = back_up_on_destroy(late, hosts, parts.password, context.child(removal))

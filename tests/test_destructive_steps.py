@@ -66,7 +66,7 @@ CALLERS = {
     "begin_restore": ("cli/restore/command.py", "_check_and_begin", "refuse_other_participants"),
     "stop": ("workflows/members/shutdown.py", "_try_to_stop", "refuse_stop"),
     "stop, before a removal": ("apply/members/removal.py", "_try_to_stop", "can_stop"),
-    "uninstall": ("workflows/members/vacate.py", "_uninstall_unless_needed", "refuse_uninstall"),
+    "uninstall": ("workflows/members/vacate.py", "uninstall_etcd", "is_host_released"),
 }
 
 

@@ -11,6 +11,7 @@ from dataclasses import replace
 import pulumi
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.bridge.operation_input import (
     input_with_networks,
     preflight_input,
@@ -24,7 +25,9 @@ from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import export
+from etcd_cluster.stack.deletions import is_cluster_kept
 from etcd_cluster.stack.logins import with_configured_logins
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedInput
@@ -37,8 +40,8 @@ class Departures:
         self._late = late
         self._state = state
         self._inputs = _membership_inputs(state)
-        # Members that move to another existing host. Only those whose old host still has their
-        # files leave before the rollout. Both are known before the first resource is registered.
+        # Members that move from an existing host to another machine. Only those whose old host has
+        # their files leave before the rollout. Both are known before any resource is registered.
         self.replaced: frozenset[str] = frozenset()
         self.leaving: frozenset[str] = frozenset()
         self.vm_cautions: Sequence[str] = ()  # what is lost with the VMs that the run deletes
@@ -70,8 +73,10 @@ class Departures:
         from etcd_cluster.apply.members import departures  # noqa: PLC0415
 
         roster = self._roster(await self._late.checked())
+        self._require_known_cluster(roster)
         successors = [await self._successor(name) for name in sorted(self.replaced)]
-        notes = MemberNotes(newcomers=self._newcomers, returning=str(spec.version))
+        newcomers = tuple(sorted(self.replaced - self._inputs.keys()))  # without a join command yet
+        notes = MemberNotes(newcomers=newcomers, returning=str(spec.version))
         try:
             with advice_for_cluster(roster):
                 self.leaving = await departures.check_departures(
@@ -80,41 +85,57 @@ class Departures:
         except OperationError as error:
             raise messages.RefusedRunError(error) from None
 
+    def _require_known_cluster(self, roster: Desired) -> None:
+        """Raise RunError if `vacate` would take this run for one that deletes the cluster."""
+        is_known = self._inputs or is_cluster_kept(roster) or current_run().is_destroy
+        if roster.known_cluster and not (is_known or pulumi.runtime.is_dry_run()):
+            raise messages.RefusedRunError(
+                f"the destroy of {roster.cluster} is not finished, so this run cannot replace a "
+                f"host.\nFirst run {quoted_pulumi('up')} with the previous hosts"
+            )
+
     async def _are_logins_known(self) -> bool:
         outputs = [one for place, one in self._late.outputs.items() if place[-1] != AWAITED_ALONE]
         return all([await output.is_known() for output in outputs])
 
     async def _is_replaced(self, name: str) -> bool:
-        """Return whether the member moves to a different existing host.
+        """Return whether the member moves from an existing host to another one, or to a VM.
 
         CRITICAL: return False without waiting if the member's `machine_id` is a Pulumi Output.
         Pulumi may create that machine only after another member has been changed, so waiting can
         deadlock.
         """
         recorded = recorded_member(name, self._state)
-        if self._late.spec.members[name].kind != "ssh" or not recorded:
+        if not recorded or self._late.is_late(("members", name, AWAITED_ALONE)):
             return False
-        if self._late.is_late(("members", name, AWAITED_ALONE)):
-            return False
+        if name in self._late.spec.vm_members:  # its `vacate` stays until the end of the run
+            return not self._last_input(name).target(name).data_volume
         identity = await machine_identity(self._late, name, self._state).future()
         return bool(identity != recorded.host_identity)
 
     async def _successor(self, name: str) -> DesiredMember | None:
         """Return the member on its new host, or None if that host may not exist yet."""
-        if pulumi.runtime.is_dry_run() and is_new_machine(self._late.spec.members[name]):
+        member = self._late.spec.members[name]
+        if member.kind != "ssh" or (pulumi.runtime.is_dry_run() and is_new_machine(member)):
             return None
         return await resolve_member(ssh_target(name, self._late, pulumi.Output.from_input("")))
 
-    @property
-    def _newcomers(self) -> tuple[str, ...]:
-        """The members whose host is replaced before Pulumi has created their join command."""
-        return tuple(sorted(self.replaced - self._inputs.keys()))
+    def _last_input(self, name: str) -> Desired:
+        """Return the input of the member's join command, unless that names a previous host.
+
+        A killed run can have recorded a new existing host in `vacate`, but not in the membership.
+        """
+        on_host = self._state.command(f"-{name}{VACATE}").stdin
+        joined = export.parse_desired(self._inputs.get(name, on_host))
+        member, newest = joined.target(name), recorded_member(name, self._state)
+        if member.data_volume or not newest:
+            return joined
+        is_same = (str(member.address), member.host.host_key) == (newest.address, newest.host_key)
+        return joined if is_same else export.parse_desired(on_host)
 
     def _roster(self, spec: ClusterSpec) -> Desired:
         """Return a desired state with the last run's machines and the current SSH credentials."""
-        recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
-        for name in self._newcomers:
-            recorded[name] = export.parse_desired(self._state.command(f"-{name}{VACATE}").stdin)
+        recorded = {name: self._last_input(name) for name in self._inputs.keys() | self.replaced}
         machines = [recorded[name].target(name) for name in sorted(recorded)]
         members = with_configured_logins(machines, spec, self.replaced)
         common = replace(

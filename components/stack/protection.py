@@ -9,8 +9,10 @@ import pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.recorded_state import RecordedState, sentinel_name
 from etcd_cluster.config.hosts import LibvirtMember
+from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import version
+from etcd_cluster.stack.deletions import DeclaredCluster, note_declared_cluster
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.destroy import destroy_refusal, destroy_stage
 from etcd_cluster.version import VERSION
@@ -28,6 +30,15 @@ def refuse_after_destroy(state: RecordedState) -> None:
     stage = destroy_stage(state.resources, state.cluster, state.last)
     if stage == "irreversible" and not current_run().is_destroy:
         raise messages.RefusedRunError(destroy_refusal(state.cluster, stage))
+
+
+def declare_cluster(spec: ClusterSpec) -> None:
+    """Tell the commands of this run that the program has the cluster, and how it is set up."""
+    if not pulumi.runtime.is_dry_run():  # a preview would overwrite the note of a running update
+        deletes_data = spec.configuration.on_leave == "delete_data"
+        creates_machines = any(map(is_new_machine, spec.members.values()))
+        declared = DeclaredCluster(spec.machine.protect_data, deletes_data, creates_machines)
+        note_declared_cluster(pulumi.get_stack(), spec.name, declared)
 
 
 def create_sentinel(

@@ -22,7 +22,7 @@ from etcd_cluster.cli.shared.declaration import (
     Unfinished,
 )
 from etcd_cluster.common.command import Answer, CommandOptions
-from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
+from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi, typed_command
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.stack import export, version
 from etcd_cluster.stack.client_directories import (
@@ -31,6 +31,7 @@ from etcd_cluster.stack.client_directories import (
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.selected_stack import read_selected_stack
 from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.workflows.destroy.checks import check_cluster
@@ -65,15 +66,14 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
-    SUBJECT.set(stack_subject(current_run().stack))  # the recorded name can be outdated
     files = _read_input()
-    cluster = find_cluster(options.name, files)
-    if cluster:
-        subject = stack_subject(current_run().stack or options.name)
-        SUBJECT.set(subject._replace(is_in_program=cluster.is_in_program))
-        asyncio.run(check_cluster(options.name, cluster))
-        asyncio.run(_refuse_during_adoption(options, cluster))
-        asyncio.run(warn_of_leftovers(cluster))
+    stack = current_run().stack or read_selected_stack()  # the recorded name can be outdated
+    SUBJECT.set(stack_subject(stack))
+    cluster = find_cluster(stack, files)
+    SUBJECT.set(SUBJECT.get()._replace(is_in_program=cluster.is_in_program))
+    asyncio.run(check_cluster(stack, cluster))
+    asyncio.run(_refuse_during_adoption(options, cluster))
+    asyncio.run(warn_of_leftovers(cluster))
     remove_client_files(files, cluster)
     return NO_RESULT
 
@@ -102,7 +102,7 @@ def _import_later_commands() -> None:
             import_module(f"etcd_cluster.{module}")
     except ImportError as error:
         install = with_commands("in the project directory, run", "pulumi install")
-        fix = numbered_steps("To fix this", [install, f"run {quoted_pulumi('destroy')} again"])
+        fix = numbered_steps("To fix this", [install, f"run {typed_command()} again"])
         problem = f"the installation in {sys.prefix} is not complete: {error}."
         raise OperationError(paragraphs([problem, fix])) from None
 

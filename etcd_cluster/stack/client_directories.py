@@ -28,23 +28,20 @@ class ClientFiles(Record):
     places: tuple[str, ...] = Field(default=(), exclude_if=lambda places: not places)
 
 
-def own_places(places: Iterable[str], delivered: Collection[str] | None) -> list[str]:
-    """Return the "HOST: PATH" locations whose host is in `delivered`, or all if it is None.
+def own_places(places: Iterable[str], delivered: Collection[str]) -> list[str]:
+    """Return the "HOST: PATH" locations whose host is in `delivered`.
 
     The other locations may be in use by another cluster.
     """
-    return [one for one in places if delivered is None or one.partition(": ")[0] in delivered]
+    return [one for one in places if one.partition(": ")[0] in delivered]
 
 
-def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = True) -> str:
+def files_stay_note(places: Iterable[str], reason: str) -> str:
     """Return the notice that client files remain on hosts that are no longer managed."""
-    condition = (
-        "If a host" if is_certain else "If they are not those of another cluster, and a host"
-    )
     lines = "".join(f"\n  - {place}" for place in places)
     return (
         f"the files of these clients stay on their hosts, and no client is stopped:{lines}\n"
-        f"But {reason}. {condition} does not need them any more, delete them there"
+        f"But {reason}. If a host does not need them any more, delete them there"
     )
 
 

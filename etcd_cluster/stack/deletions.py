@@ -1,8 +1,11 @@
-"""Reads whether today's configuration allows deleting data.
+"""Tells the commands that delete a resource what this run has decided, and what the user allows.
 
 Pulumi deletes with the inputs that it recorded, and the user may have changed their mind since.
+Without the passphrase, a command cannot read the other members either. So the step that knows
+passes its decision on in a run note.
 """
 
+import json
 import os
 from collections.abc import Mapping
 from pathlib import Path
@@ -42,21 +45,39 @@ HOSTS_LOST = Confirmation("ETCD_CLUSTER_HOSTS_LOST", "confirm_loss")
 DELETE_VOLUMES = Confirmation("ETCD_CLUSTER_DELETE_VOLUMES", "confirm_deletion")
 
 
-def note_protect_data(stack: str, cluster: str, *, is_protected: bool) -> None:
-    """Tell the commands of this Pulumi run that its program has the cluster, and its protection."""
-    write_run_note(f"{_topic(stack, cluster)}: protect_data", str(is_protected))
+class DeclaredCluster(NamedTuple):
+    """What the program of this run says about one of its clusters."""
+
+    protects_data: bool  # machine.protect_data
+    deletes_data: bool  # on_leave: delete_data
+    creates_machines: bool = True  # False: all members are on existing hosts
 
 
-def protect_data_in_program(stack: str, cluster: str) -> bool | None:
-    """Return `machine.protect_data`, or None unless this run has run a program with the cluster."""
-    noted = read_run_note(f"{_topic(stack, cluster)}: protect_data")
-    return noted == str(True) if noted else None
+def note_declared_cluster(stack: str, cluster: str, declared: DeclaredCluster) -> None:
+    """Tell the commands of this Pulumi run that its program has the cluster."""
+    write_run_note(_topic(stack, cluster), json.dumps(declared))
+
+
+def read_declared_cluster(stack: str, cluster: str) -> DeclaredCluster | None:
+    """Return what the program says, or None unless this run has run a program with the cluster."""
+    note = read_run_note(_topic(stack, cluster))
+    return DeclaredCluster(*json.loads(note)) if note else None
 
 
 def is_cluster_kept(desired: Desired) -> bool:
     """Return whether this run is known to keep the cluster, and so deletes only parts of it."""
-    is_declared = protect_data_in_program(desired.stack, desired.cluster) is not None
+    is_declared = read_declared_cluster(desired.stack, desired.cluster) is not None
     return is_declared and not current_run().is_destroy
+
+
+def release_host(desired: Desired, name: str) -> None:
+    """Tell `vacate` in this Pulumi run that the cluster does not need the member's host."""
+    write_run_note(_release_topic(desired, name))
+
+
+def is_host_released(desired: Desired, name: str) -> bool:
+    """Return whether a step of this Pulumi run that sees all members has released the host."""
+    return bool(read_run_note(_release_topic(desired, name)))
 
 
 def is_given_up(desired: Desired) -> bool:
@@ -64,18 +85,13 @@ def is_given_up(desired: Desired) -> bool:
     return HOSTS_LOST.is_given(desired.cluster) and not is_cluster_kept(desired)
 
 
-def note_deletion_allowed(stack: str, cluster: str) -> None:
-    """Tell the commands of this Pulumi run that its program has `on_leave: delete_data`."""
-    write_run_note(_topic(stack, cluster))
-
-
 def may_delete_data(desired: Desired) -> bool:
     """Return whether today's configuration has `on_leave: delete_data`; False if it is unreadable.
 
     The arguments of a program are known only if this Pulumi run has run that program.
     """
-    if read_run_note(_topic(desired.stack, desired.cluster)):
-        return True
+    if declared := read_declared_cluster(desired.stack, desired.cluster):
+        return declared.deletes_data
     if is_in_program(desired):
         return False
     return read_public_keys(desired.stack, desired.cluster).get("on_leave") == "delete_data"
@@ -100,6 +116,10 @@ def read_public_keys(stack: str, cluster: str) -> Mapping[str, object]:
         return {}
     keys = normalize_mapping(configured, Configuration)
     return keys if keys.get("name") == cluster else {}
+
+
+def _release_topic(desired: Desired, name: str) -> str:
+    return f"{_topic(desired.stack, desired.cluster)}: {name} at {desired.target(name).address}"
 
 
 def _topic(stack: str, cluster: str) -> str:

@@ -7,6 +7,7 @@ tests/toolchain/test_assumptions.py checks each assumption.
 
 import os
 import re
+import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -136,7 +137,7 @@ def current_run() -> PulumiRun:
     """
     import psutil  # noqa: PLC0415  slow to import
 
-    engine = address = ""
+    engine, address = "", sys.orig_argv[-1]  # a language host may run the program itself
     with suppress(psutil.Error, OSError):
         for process in psutil.Process().parents():
             program, *arguments = process.cmdline() or [""]

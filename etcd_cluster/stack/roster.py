@@ -75,7 +75,7 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
         newest = export.newest_desired(cluster)
         # An interrupted destroy leaves the ID only in the component. So does a run whose program no
         # longer has the cluster, and `vacate` must not take that for a cluster that stays.
-        if newest or is_cluster_kept(desired) or not is_in_program(desired):
+        if newest or is_cluster_kept(desired):
             desired = copy_with(desired, known_cluster=cluster.cluster_id or desired.known_cluster)
         if newest:
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)

@@ -3,14 +3,12 @@
 from pathlib import Path
 
 from etcd_cluster.common.invocation import SUBJECT
-from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.run_notes import read_run_note, write_run_note
 
 
 def note_warning() -> None:
     """Record that this command has printed a warning, if Pulumi started it."""
-    if current_run().engine:
-        write_run_note(_topic())
+    write_run_note(_topic())
 
 
 def has_command_warned() -> bool:

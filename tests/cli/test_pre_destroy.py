@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.errors import OperationError, RefusalError
+from etcd_cluster.cli import pre_destroy
 from etcd_cluster.config.values import ConfiguredValue
 from etcd_cluster.environments.edits import configuration_record
 from etcd_cluster.stack import current_config, deletions, export, run_notes
@@ -27,6 +28,7 @@ def _unprotected(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     configured = {"name": "c", "machine": {"protect_data": False}}
     monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: configured)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    monkeypatch.setattr(pre_destroy, "read_selected_stack", lambda: "production")
 
 
 def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
@@ -68,12 +70,19 @@ def test_without_virsh_the_hypervisor_is_not_checked(tmp_path: Path, monkeypatch
     assert "not checked whether the hypervisor kvm1 answers: virsh is not on PATH" in capsys.readouterr().err
 
 
-def test_a_stack_that_cannot_be_read_is_not_checked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+def test_nothing_is_deleted_while_the_stack_cannot_be_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("sys.stdin", io.StringIO(INPUT))
-    assert answer_of("pre-destroy", "production", VERSION).code == 0
-    assert "not checked whether the cluster has a hypervisor" in capsys.readouterr().err
+    with pytest.raises(OperationError, match="the stack production cannot be read: pulumi is not on PATH"):
+        answer_of("pre-destroy", "production", VERSION)
+
+
+def test_a_renamed_stack_is_checked_under_its_new_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(pre_destroy, "current_run", lambda: PulumiRun(options={"--stack": "renamed"}))
+    monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: {"name": "c"})
+    with pytest.raises(RefusalError, match="protect_data false --stack renamed"):
+        destroy(tmp_path, monkeypatch)
 
 
 @pytest.mark.parametrize(
@@ -100,21 +109,25 @@ def start_run(monkeypatch: pytest.MonkeyPatch, subcommand: str, identity: int) -
         monkeypatch.setattr(module, "current_run", lambda: PulumiRun(subcommand=subcommand, identity=str(identity)))
 
 
+def declare(*, protects_data: bool) -> None:
+    deletions.note_declared_cluster("production", "c", deletions.DeclaredCluster(protects_data, deletes_data=False))
+
+
 def test_the_volumes_of_a_program_are_deleted_only_if_this_run_has_read_it(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     start_run(monkeypatch, "up", 1)
-    deletions.note_protect_data("production", "c", is_protected=False)
+    declare(protects_data=False)
 
     start_run(monkeypatch, "destroy", 2)
     with pytest.raises(RefusalError, match=r"(?s)has not read.*again with --run-program.*DELETE_VOLUMES=c,"):
         destroy(tmp_path, monkeypatch, from_arguments=True)
 
-    deletions.note_protect_data("production", "c", is_protected=True)
+    declare(protects_data=True)
     way_out = r"(?s)In the program, set the argument `machine.protect_data` to false.*again with --run-program"
     with pytest.raises(RefusalError, match=way_out):
         destroy(tmp_path, monkeypatch, from_arguments=True)
 
-    deletions.note_protect_data("production", "c", is_protected=False)
+    declare(protects_data=False)
     assert destroy(tmp_path, monkeypatch, from_arguments=True) == 0
 
 

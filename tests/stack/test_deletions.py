@@ -7,6 +7,7 @@ import pytest
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import deletions, run_notes
+from etcd_cluster.stack.deletions import DeclaredCluster
 from etcd_cluster.stack.pulumi_run import PulumiRun
 from tests.helpers.desired_states import desired
 
@@ -56,8 +57,17 @@ def test_a_program_allows_it_only_for_the_run_in_which_it_has_said_so(configure,
     configure(name="c", on_leave="delete_data")
     monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="1"))
     assert not deletions.may_delete_data(IN_PROGRAM)
-    deletions.note_deletion_allowed(IN_PROGRAM.stack, "c")
+    deletions.note_declared_cluster(IN_PROGRAM.stack, "c", DeclaredCluster(protects_data=True, deletes_data=True))
     assert deletions.may_delete_data(IN_PROGRAM)
     assert not deletions.may_delete_data(copy_with(IN_PROGRAM, cluster="neighbour"))
     monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="2"))
     assert not deletions.may_delete_data(IN_PROGRAM)
+
+
+def test_a_host_is_released_only_for_its_address_and_in_one_run(configure, monkeypatch) -> None:  # noqa: ARG001
+    moved = copy_with(IN_FILE, members=(copy_with(IN_FILE.target("m1"), address="192.0.2.99"),))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="1"))
+    deletions.release_host(IN_FILE, "m1")
+    assert (deletions.is_host_released(IN_FILE, "m1"), deletions.is_host_released(moved, "m1")) == (True, False)
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(identity="2"))
+    assert not deletions.is_host_released(IN_FILE, "m1")

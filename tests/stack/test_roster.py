@@ -81,4 +81,4 @@ def test_a_host_is_in_the_roster_once_although_a_refused_run_has_recorded_anothe
 def test_the_id_in_the_component_alone_does_not_keep_a_cluster_that_a_program_has_dropped(is_in_program: bool) -> None:
     alone = copy_with(only(desired(3), "m2"), by_name=is_in_program, known_cluster="")
     component = RecordedResource(urn="urn::c", type=COMPONENT, outputs={"name": "c", "cluster_id": "c1"})
-    assert with_newest_state(alone, "m2", [component]).known_cluster == ("" if is_in_program else "c1")
+    assert with_newest_state(alone, "m2", [component]).known_cluster == ""

@@ -47,7 +47,7 @@ def test_exactly_the_options_that_need_a_value_take_the_next_argument(helps: dic
     assert with_value | set(HIDDEN) == WITH_VALUE
     for short, name, _ in options:
         for spelling in filter(None, (short, name)):
-            parsed = parse_pulumi_arguments([spelling, "destroy", "up"])
+            parsed = parse_pulumi_arguments([spelling, "destroy", "up"], {})
             if name in with_value:
                 assert parsed == ("up", {name: "destroy"}), spelling
             else:
@@ -63,7 +63,7 @@ def test_every_alias_is_known(helps: dict[str, str]) -> None:
     assert "Aliases:" in helps["destroy"]
     for subcommand, text in helps.items():
         for alias in re.findall(r"\w+", "".join(re.findall(r"^Aliases:\n(.*)", text, re.MULTILINE))):
-            assert parse_pulumi_arguments([alias]).subcommand == subcommand
+            assert parse_pulumi_arguments([alias], {}).subcommand == subcommand
 
 
 @pytest.mark.parametrize("folder", [".", "below"])

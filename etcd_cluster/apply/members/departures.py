@@ -11,11 +11,13 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.members.departures import refuse_departed
+from etcd_cluster.plan.members.leave import has_left
 from etcd_cluster.plan.planner import refuse_foreign, refuse_replaced
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.plan.refusals import mixed_up_hosts
 from etcd_cluster.preflight.run import run_preflight
 from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.stack.deletions import release_host
 from etcd_cluster.stack.silent_hosts import note_silent_hosts
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired, DesiredMember
@@ -34,7 +36,8 @@ async def check_departures(
     """Return the members in `replaced` that must leave etcd first, as their old hosts have data.
 
     Raise RefusalError if removing or replacing a host is unsafe. `roster` lists the machines of the
-    last `pulumi up`, and `successors` their replacements that may already exist.
+    last `pulumi up`, and `successors` their replacements that may already exist. Release the old
+    hosts that have no member: a bootstrap starts only after every member has its membership.
     """
     await _check_not_mixed_up(successors, roster)
     began = time.time()
@@ -51,6 +54,11 @@ async def check_departures(
         observation, roster, replaced, notes
     ):
         raise refusal.error()
+    for name in replaced:
+        # Pulumi runs no `leave` for a newcomer, and does not repeat one that has succeeded.
+        is_unused = name in notes.newcomers and not roster.known_cluster
+        if is_unused or has_left(observation, roster, name):
+            release_host(roster, name)
     note_silent_hosts(roster, _silent_members(observation, replaced), began)
     return leaving
 

@@ -1,7 +1,7 @@
 """`last-backup`: saves the cluster's data before `pulumi destroy` deletes anything.
 
-Pulumi also runs it when `backup` is removed from the configuration. In that case no host makes
-backups any more, and the command does nothing.
+Pulumi also runs it when `backup` is removed from the configuration. That run keeps the cluster, so
+the command does nothing.
 """
 
 from argparse import ArgumentParser

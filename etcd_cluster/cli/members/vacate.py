@@ -12,7 +12,7 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
     Unfinished,
 )
-from etcd_cluster.cli.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.ssh.interface import Hosts
@@ -20,13 +20,18 @@ from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.workflows.members.leave import leave_cluster
-from etcd_cluster.workflows.members.vacate import (
-    StillMemberError,
-    uninstall_etcd,
-)
+from etcd_cluster.workflows.members.machine import require_all_members
+from etcd_cluster.workflows.members.vacate import StillMemberError, uninstall_etcd
+
+
+async def _uninstall(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+    # The gate lets a typed command pass only if the member has left.
+    await uninstall_etcd(options.member, desired, hosts, has_left=bool(options.stack))
+    return NO_RESULT
+
 
 UNINSTALL = OnHosts(
-    for_member(uninstall_etcd),
+    _uninstall,
     waits_for_boot=True,
     runs_on_delete=True,
     refresh=lambda options, desired: read_roster(desired, options.member),
@@ -36,6 +41,7 @@ UNINSTALL = OnHosts(
 async def _leave(
     options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
 ) -> Answer:
+    require_all_members(notes)  # the input of `vacate` has only this member
     await leave_cluster(options.member, desired, hosts, notes)
     return NO_RESULT
 

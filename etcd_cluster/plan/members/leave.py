@@ -14,7 +14,7 @@ from etcd_cluster.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
 from etcd_cluster.state.alarms import without_quota
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.health import health_issues, is_down
+from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.member_list import find_entry, is_entry_of, listed_entry, without_members
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Entry, Observation
@@ -56,26 +56,30 @@ def can_skip_leave(
     This is allowed only if the replacement deletes none of the member's data. The old member is
     then removed from etcd later, when the member on the new machine joins. An unreachable host is
     replaced this way only if its member is down, and the cluster has quorum. Otherwise it may come
-    back with data that is needed, so the stack must keep track of it.
+    back with data that is needed, so the stack must keep track of it. A host that answers but
+    denies access is given up only after its member has left, because etcd may start there again.
     """
     if name in observation.reached:
         return not observation[name].has_member_files
     if desired.target(name).data_volume:
         return notes.vm_deleted
     is_kept_by_pulumi = name in desired.preflight.existing
-    is_spare = observation.has_quorum and member_vote(observation, name) == "down"
+    is_silent = not observation.unreachable_host(name).has_answered
+    is_spare = is_silent and observation.has_quorum and member_vote(observation, name) == "down"
     return observation.has_other_host_key(name) or (is_kept_by_pulumi and is_spare)
 
 
-def refuse_uninstall(observation: Observation, desired: Desired, name: str) -> Refusal | None:
-    """Return a refusal unless a quorum confirms that the member has left, or it has no data."""
+def has_left(observation: Observation, desired: Desired, name: str) -> bool:
+    """Return whether a quorum confirms that `name` is not a member."""
     entry = listed_entry(observation, desired, name)
-    if observation.has_quorum and not (entry and is_entry_of(entry, name)):
-        return None
-    host = observation.reached.get(name)
-    if host and is_down(host) and not host.data:
-        return None
-    return membership_refusals.uninstalling_member(desired.target(name))
+    return observation.has_quorum and not (entry and is_entry_of(entry, name))
+
+
+def can_release_host(observation: Observation, desired: Desired, name: str) -> bool:
+    """Return whether the member has left, or is down and has no data that can be read."""
+    has_data = name in observation.reached and observation[name].data
+    is_dead = member_vote(observation, name) == "down" and not has_data
+    return is_dead or has_left(observation, desired, name)
 
 
 def why_nothing_to_leave(observation: Observation, desired: Desired, name: str) -> str:

@@ -11,14 +11,14 @@ from contextlib import suppress
 from etcd_cluster.advice import fixes
 from etcd_cluster.advice.actions import AGAIN, UNPROTECT, UP, Again
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.invocation import typed_command
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.config.values import UNSET
 from etcd_cluster.environments.edits import recorded_values
 from etcd_cluster.hypervisors.virsh import connection_error, connection_problem
 from etcd_cluster.stack import export
 from etcd_cluster.stack.clusters import RecordedCluster
-from etcd_cluster.stack.deletions import DELETE_VOLUMES, protect_data_in_program, read_public_keys
+from etcd_cluster.stack.deletions import DELETE_VOLUMES, read_declared_cluster, read_public_keys
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.roster import read_existing_hosts
@@ -42,11 +42,8 @@ def read_state(stack: str) -> Resources:
 
 
 async def check_stack(desired: Desired) -> None:
-    """Run `check_cluster` for `desired`. If the state is unreadable, `pre-destroy` warns later."""
-    try:
-        resources = await asyncio.to_thread(read_state, desired.stack)
-    except OperationError:
-        return
+    """Run `check_cluster` for `desired`. Raise OperationError if the state cannot be read."""
+    resources = await asyncio.to_thread(read_state, desired.stack)
     await check_cluster(desired.stack, export.own_cluster(desired, resources), desired.names)
 
 
@@ -83,14 +80,14 @@ def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
 
 def _protects_data_today(stack: str, cluster: RecordedCluster) -> bool | None:
     """Return today's `machine.protect_data`, or None if this run cannot read it."""
-    if not cluster.is_in_program:
-        keys = read_public_keys(stack, cluster.name)
-        machine = keys.get("machine")
-        is_off = isinstance(machine, Mapping) and machine.get("protect_data") is False
-        return not is_off if keys else None
-    if current_run().subcommand == "up":
-        return False  # the user has removed the cluster from the program
-    return protect_data_in_program(stack, cluster.name)
+    if declared := read_declared_cluster(stack, cluster.name):
+        return declared.protects_data
+    if cluster.is_in_program:  # in `pulumi up`, the user has removed the cluster from the program
+        return False if current_run().subcommand == "up" else None
+    keys = read_public_keys(stack, cluster.name)
+    machine = keys.get("machine")
+    is_off = isinstance(machine, Mapping) and machine.get("protect_data") is False
+    return not is_off if keys else None
 
 
 def _unknown_protection_refusal(cluster: RecordedCluster) -> RefusalError:
@@ -138,16 +135,9 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
         if error and (problem := connection_problem(name, uri, error)):
             problems.append(problem)
         elif error:  # the provider needs no virsh, and may still connect
-            warn_not_checked(f"the hypervisor {name} answers", str(error))
+            problem = f"not checked whether the hypervisor {name} answers: {error}"
+            fix = f"If a VM cannot be deleted, fix this, then run {typed_command()} again"
+            warn(paragraphs([problem, fix]))
     if problems:
-        end = f"Then run {quoted_pulumi('destroy')} again. Nothing was deleted."
+        end = f"Then run {typed_command()} again. Nothing was deleted."
         raise RefusalError("\n".join([*problems, end]))
-
-
-def warn_not_checked(question: str, reason: str) -> None:
-    """Warn that a check of the hypervisors could not run."""
-    fix = (
-        "If a VM cannot be deleted, make its hypervisor reachable, "
-        f"then run {quoted_pulumi('destroy')} again"
-    )
-    warn(paragraphs([f"not checked whether {question}: {reason}", fix]))

@@ -14,10 +14,10 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack import recovery_files
+from etcd_cluster.stack.deletions import is_cluster_kept
 from etcd_cluster.stack.diagnostics import inform, warn
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.stack.logins import read_current_spec
-from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.backups.reports import Backup
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
@@ -47,10 +47,10 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool)
 
     Never restart a member here: without quorum, a restarted member cannot save a snapshot.
     """
+    if is_cluster_kept(desired):
+        return
     observation = await observe(desired, hosts)
     names = snapshot_members(observation, desired)
-    if _was_backup_removed(names, observation):
-        return
     if observation.unreachable:
         await _check_unread_hosts(observation, desired, hosts)
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
@@ -76,14 +76,6 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool)
         warn(summary)
     else:
         inform(summary)
-
-
-def _was_backup_removed(names: list[str], observation: Observation) -> bool:
-    """Return whether this run only removes `backup`. `names` are the members that respond."""
-    # Reinstalled hosts make no backups either, and then the store has the only copy of the data.
-    if current_run().is_destroy or members_with_backups(observation):
-        return False
-    return bool(names) or not observation.unreachable  # an unreachable host may be making backups
 
 
 async def _check_unread_hosts(observation: Observation, desired: Desired, hosts: Hosts) -> None:

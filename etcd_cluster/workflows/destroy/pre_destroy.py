@@ -1,7 +1,7 @@
 """Finds the cluster that is being destroyed, deletes its clients' files, and reports what stays."""
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.invocation import typed_command
 from etcd_cluster.hypervisors.drift import leftovers
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.stack.client_directories import (
@@ -14,13 +14,11 @@ from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.stack.vms import recorded_domains
-from etcd_cluster.state.recorded import REMOVAL, rollout_output
-from etcd_cluster.workflows.destroy.checks import read_state, warn_not_checked
-
-ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
+from etcd_cluster.state.recorded import rollout_output
+from etcd_cluster.workflows.destroy.checks import read_state
 
 
-def remove_client_files(files: ClientFiles, cluster: RecordedCluster | None) -> None:
+def remove_client_files(files: ClientFiles, cluster: RecordedCluster) -> None:
     """Delete the client credentials in the project, and warn about the copies that stay."""
     try:
         for stack in files.stacks:
@@ -28,32 +26,19 @@ def remove_client_files(files: ClientFiles, cluster: RecordedCluster | None) -> 
     except OSError as error:
         raise OperationError(
             f"{error.filename} cannot be deleted on this machine: {error.strerror}.\n"
-            f"Fix this, then run {quoted_pulumi('destroy')} again"
+            f"Fix this, then run {typed_command()} again"
         ) from None
-    delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
+    delivered = rollout_output(cluster.resources, cluster.name).client_hosts
     if places := own_places(files.places, delivered):
-        warn(files_stay_note(places, "their cluster is destroyed now", is_certain=bool(cluster)))
+        warn(files_stay_note(places, "their cluster is destroyed now"))
 
 
-def find_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
-    """Return the stack's cluster that owns these client `files`, or else warn and return None.
-
-    Failing to find the cluster must not stop the destroy, because `stack` is the recorded name,
-    which is wrong after `pulumi stack rename`.
-    """
-    try:
-        clusters = recorded_clusters(read_state(stack))
-    except OperationError as error:
-        warn_not_checked(ALL_HYPERVISORS, error.problem)
-        return None
-    for cluster in clusters.values():
-        inputs = [
-            one.stdin for one in cluster.resources if one.name.endswith(REMOVAL) and one.stdin
-        ]
-        if files in map(ClientFiles.model_validate_json, inputs):
+def find_cluster(stack: str, files: ClientFiles) -> RecordedCluster:
+    """Return the stack's cluster that owns these client `files`, or raise OperationError."""
+    for cluster in recorded_clusters(read_state(stack)).values():
+        if files.cluster == ("" if cluster.is_stack_cluster else cluster.name):
             return cluster
-    warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
-    return None
+    raise OperationError(f"the stack {stack} does not have the cluster that this run deletes")
 
 
 async def warn_of_leftovers(cluster: RecordedCluster) -> None:

@@ -16,6 +16,7 @@ from etcd_cluster.observe.cluster import observe, received_mebibytes
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.stack.deletions import read_declared_cluster
 from etcd_cluster.stack.previous_output import previous_text
 from etcd_cluster.state.causes import start_option
 from etcd_cluster.state.desired import Desired
@@ -51,9 +52,11 @@ async def wait_for_member(
         # Only another input changed, such as the stack name. Waiting would block the run
         # that repairs or removes a failed member.
         return result
-    require_all_members(notes)
-    if set(desired.names) <= set(desired.preflight.existing):
+    declared = read_declared_cluster(desired.stack, desired.cluster)
+    has_only_hosts = set(desired.names) <= set(desired.preflight.existing)
+    if has_only_hosts or (declared and not declared.creates_machines):
         return result  # no machine waits for this one, and the rollout lets the member join
+    require_all_members(notes)
     awaited = bool(desired.known_cluster)
     before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
     own_host = with_only(desired, [name])

@@ -15,20 +15,23 @@ from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
-from etcd_cluster.observe.votes import observe_with_votes
-from etcd_cluster.plan.members.leave import refuse_uninstall
+from etcd_cluster.plan.members.membership_refusals import uninstalling_member
 from etcd_cluster.plan.refusals import FOREIGN
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import CHANGED, LOCKED, Script
-from etcd_cluster.stack.deletions import is_cluster_kept, is_given_up, may_delete_data
+from etcd_cluster.stack.deletions import (
+    is_cluster_kept,
+    is_given_up,
+    is_host_released,
+    may_delete_data,
+)
 from etcd_cluster.stack.diagnostics import inform, warn
 from etcd_cluster.stack.logins import read_current_spec, with_configured_host_key
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state import uninstall
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.subject import is_in_program
-from etcd_cluster.state.votes import member_vote
 
 CORRECT_LOGIN = (
     "Correct the user and the SSH key in the configuration, "
@@ -40,20 +43,26 @@ class StillMemberError(RefusalError):
     """The host has a member that must leave the cluster before Pulumi gives up the host."""
 
 
-async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Uninstall etcd from the member's host, or warn if that is not possible.
+async def uninstall_etcd(
+    name: str, desired: Desired, hosts: Hosts, *, has_left: bool = False
+) -> None:
+    """Uninstall etcd from the member's host, or warn if that is not possible. Read no other host.
 
     An unreachable host may be gone for good, so it causes a warning that lists the remaining files.
     So does a host that cannot be changed, for example because its disk is read-only. If a host
-    rejects the SSH credentials or the connection, that is an error unless its member is down.
-    Raise StillMemberError if the cluster stays, and the member may still belong to it.
+    rejects the SSH credentials or the connection, that is an error unless this run has released it.
+
+    Raise StillMemberError if the cluster stays, and the member may still belong to it. `has_left`
+    means that the caller has just asked the cluster.
     """
     desired = await _with_current_on_leave(name, desired)
+    is_released = is_host_released(desired, name)
+    keeps_member = does_cluster_stay(desired) and not (is_released or has_left)
     try:
-        await _uninstall_unless_needed(name, desired, hosts)
+        await _run_uninstall(name, desired, hosts, keeps_member=keeps_member)
     except UnreachableError as error:
-        if error.exists and not is_given_up(desired):
-            await _require_down(error, desired, hosts)
+        if error.exists and not (is_released or is_given_up(desired)):
+            raise _denied_error(error, desired) from None
         if not error.has_other_host_key:
             warn(_left_behind_warning(error, desired, when="the host comes back"))
         elif await _has_only_new_key(name, desired):
@@ -63,49 +72,32 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     except ScriptError as error:
         if error.code == LOCKED:
             raise
+        if error.code == CHANGED:
+            refusal = uninstalling_member(desired.target(name))
+            raise StillMemberError(refusal.problem, *refusal.fix) from None
         warn(_left_behind_warning(error, desired, when=uninstall.REPAIRED))
 
 
 def does_cluster_stay(roster: Desired) -> bool:
     """Return whether this run gives up only some hosts, and not the whole cluster.
 
-    `pulumi up` deletes a cluster only if the user's own program no longer has it. It then deletes
-    the rollout and the memberships, which have the cluster ID, before any host.
+    The program says so. An inline program of the Automation API cannot, because Pulumi has not
+    started it. So the cluster ID counts too, which `roster` lacks once all memberships are deleted.
     """
-    run = current_run()
-    is_declared = bool(run.engine) and not is_in_program(roster)
-    is_needed = is_cluster_kept(roster) or is_declared or bool(roster.known_cluster)
-    return is_needed and not run.is_destroy
+    return is_cluster_kept(roster) or (bool(roster.known_cluster) and not current_run().is_destroy)
 
 
-async def _uninstall_unless_needed(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Run the uninstall. The script itself finds out whether the host still has its member.
-
-    `leave` ran in an earlier process, which may not have reached the host, or in an earlier run.
-    """
-    try:
-        await _run_uninstall(name, desired, hosts, keeps_member=does_cluster_stay(desired))
-    except ScriptError as error:
-        if error.code != CHANGED:
-            raise
-        if refusal := refuse_uninstall(await observe(desired, hosts), desired, name):
-            raise StillMemberError(refusal.problem, *refusal.fix) from None
-        await _run_uninstall(name, desired, hosts, keeps_member=False)
-
-
-async def _require_down(error: UnreachableError, desired: Desired, hosts: Hosts) -> None:
-    """Raise an error for a host that exists but cannot be used, unless Pulumi may give it up."""
+def _denied_error(error: UnreachableError, desired: Desired) -> OperationError:
+    """Return the error for a host that exists but cannot be used."""
     name = error.name
     fix = _login_fix(name, desired) if error.refused else ""
     reason = paragraphs([error.reason, fix, f"Then run {typed_command()} again"])
     failure = UnreachableError(name, reason, refused=error.refused, exists=True)
     if not current_run().engine:
-        raise failure from None  # nothing else waits for this command
-    if member_vote(await observe_with_votes(desired, hosts), name) == "down":
-        return
+        return failure  # nothing else waits for this command
     switch_off = fix_option(SwitchOff(members=(name,)), AGAIN, when="the host is lost for good")
     kind = StillMemberError if does_cluster_stay(desired) else OperationError
-    raise kind(failure.problem, switch_off) from None
+    return kind(failure.problem, switch_off)
 
 
 async def _with_current_on_leave(name: str, desired: Desired) -> Desired:

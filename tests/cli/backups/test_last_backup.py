@@ -152,10 +152,10 @@ def test_one_of_both_copies_is_enough(end, etcdctl: Path, programs, capsys) -> N
     assert "no snapshot was saved on this machine: m1: " in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("lost", [(), GONE.unreachable])
-def test_nothing_happens_after_backups_were_removed_from_the_configuration(end, etcdctl, capsys, lost) -> None:
-    etcdctl.unlink()
-    assert end(Observation(hosts=hosts(backups=None).hosts[1:], unreachable=lost), required=True) == []
+@pytest.mark.usefixtures("etcdctl")
+def test_nothing_happens_after_backups_were_removed_from_the_configuration(end, capsys, monkeypatch) -> None:
+    monkeypatch.setattr(last_backup, "is_cluster_kept", lambda _: True)
+    assert end(GONE, required=True) == []
     assert capsys.readouterr().err == ""
 
 

@@ -58,7 +58,7 @@ def test_an_up_needs_the_logins_only_if_it_removes_the_whole_cluster(tmp_path, m
     monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(subcommand="up", identity="1"))
     with pytest.raises(RefusalError):
         check(Silent("m1", refused=True), None)
-    deletions.note_protect_data("s", "c", is_protected=True)
+    deletions.note_declared_cluster("s", "c", deletions.DeclaredCluster(protects_data=True, deletes_data=False))
     assert check(Silent("m1", refused=True), None) == 0
 
     monkeypatch.setattr(deletions, "current_run", lambda: PulumiRun(subcommand="destroy"))  # with --run-program

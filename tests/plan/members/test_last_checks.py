@@ -2,7 +2,7 @@
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.links import unless_links_block
-from etcd_cluster.plan.members.leave import refuse_uninstall
+from etcd_cluster.plan.members.leave import can_release_host
 from etcd_cluster.plan.members.stop import refuse_stop
 from etcd_cluster.plan.restore.participants import participants
 from etcd_cluster.plan.steps import Refusal, RemoveMember, Roll
@@ -23,8 +23,8 @@ def with_broken_link(source: str, target: str) -> Observation:
 
 def test_without_quorum_only_a_member_that_has_no_data_is_uninstalled() -> None:
     stopped = changed(alone(), "m1", **DOWN)
-    assert isinstance(refuse_uninstall(stopped, DESIRED, "m1"), Refusal)
-    assert refuse_uninstall(changed(stopped, "m1", data=False), DESIRED, "m1") is None
+    assert not can_release_host(stopped, DESIRED, "m1")
+    assert can_release_host(changed(stopped, "m1", data=False), DESIRED, "m1")
 
 
 def test_a_member_is_not_stopped_if_only_a_learner_could_keep_the_quorum() -> None:
