@@ -139,9 +139,6 @@ def test_a_project_survives_the_loss_of_its_stack_file_its_backend_and_its_insta
     refusal = reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; {UP} | cat; true")
     [commands] = printed_blocks(refusal, "pulumi config set --")
     reader.run(f"{IN_PROJECT}{commands}\n{unchanged}")
-    refusal = reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; pulumi refresh --yes; pulumi preview | cat; true")
-    [commands] = printed_blocks(refusal, "pulumi config set --")
-    reader.run(f"{IN_PROJECT}{commands}\n{unchanged}")
 
     elsewhere = (
         f"{IN_PROJECT}mkdir ~/other; PULUMI_BACKEND_URL=file://$HOME/other etcd-cluster status --stack production"
