@@ -13,7 +13,7 @@ from etcd_cluster.state.recorded import LastRun
 
 TURN_ON = SetKey(key=("authentication",), value="true")
 TURN_OFF = SetKey(key=("authentication",), value="false")
-RENAME = fix_option(ByHand(task="name_clients", text="give the client another name"), UP)
+RENAME = fix_option(ByHand(task="rename_client", text="give the client another name"), UP)
 
 
 def refuse_unenforced_access(spec: ClusterSpec, last: LastRun, phase: Rotation) -> None:

@@ -26,7 +26,7 @@ from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, Late
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.guards import urgent_vms
-from etcd_cluster.components.hosts.installed import installations
+from etcd_cluster.components.hosts.installed import HostInstallation, installations
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.members.credentials import member_holders
@@ -41,6 +41,7 @@ from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
+from etcd_cluster.state.authorities import Plane
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.state.desired import WITH_FORMER
 from etcd_cluster.state.recorded import MEMBERSHIP, RecordedInput
@@ -73,8 +74,7 @@ async def refuse_like_preview(
     joining = result.joining(run.created_memberships(departures))
     if probe.early_refusal(result, joining, changes=changes):
         # Inspect the hosts for missing files only if the run would be refused.
-        installed = installations(late.spec, run.hosts, state)
-        installing = [name for name, host in installed.items() if await host.missing_files()]
+        installing = [name for name, host in run.installed.items() if await host.missing_files()]
         if review := probe.early_refusal(result, joining, installing, changes):
             show_review(review)
     if result.desired.declared and changes.reach_hosts:
@@ -119,6 +119,11 @@ class ExpectedRun:
         hosts = {name: ssh_target(name, self.late, self._identity(name)) for name in existing}
         return hosts | {name: vm.expected_host(self.late) for name, vm in self._vms.items()}
 
+    @cached_property
+    def installed(self) -> dict[str, HostInstallation]:
+        """What the state records about the files on each member's host."""
+        return installations(self.late.spec, self.hosts, self.state)
+
     def created_memberships(self, departures: Departures) -> dict[str, bool]:
         """Map each member that gets a new membership resource to whether it must leave first."""
 
@@ -126,7 +131,7 @@ class ExpectedRun:
             if not self.state.command(f"-{name}{MEMBERSHIP}").urn:
                 return True
             if vm := self._vms.get(name):
-                return vm.work.root_volume or vm.work.data_volume
+                return vm.joins_again
             return name in departures.replaced or not recorded_member(name, self.state)
 
         names = filter(is_created, self.late.spec.members)
@@ -178,26 +183,28 @@ class ExpectedRun:
         holders = member_holders(
             name, address, spec.further_names(name), root_tools=spec.root_tools
         )
-        keeps_certificates = all(
-            self.pki.keeps(
-                f"-{name}-credentials-{purpose}", holder, "peer" if purpose == "peer" else "client"
-            )
-            for purpose, holder in holders.items()
-        )
+        installed = self.installed[name].recorded_input
+        for purpose, holder in holders.items():
+            plane: Plane = "peer" if purpose == "peer" else "client"
+            certificate = self.pki.kept(f"-{name}-credentials-{purpose}", holder, plane)
+            if certificate not in installed:  # a failed run can have issued it
+                return UNKNOWN
         for member in RecordedInput.parse(self.recorded_input).members:
-            if member.name == name and keeps_certificates:
-                return member.revision["credentials"].removesuffix(WITH_FORMER)
+            fingerprint = member.revision["credentials"].removesuffix(WITH_FORMER)
+            if member.name == name and fingerprint in installed:
+                return fingerprint
         return UNKNOWN
 
     def _client_files(self, name: str) -> dict[str, pulumi.Input[str]]:
         holder = client_holder(name, uses_gateway=name in self._passwords)
         recorded = {one["name"]: one["files"] for one in self._recorded.get("declared", ())}
-        kept = recorded.get(name, {}) if self.pki.keeps(f"-client-{name}", holder, "client") else {}
+        with_chain = recorded.get(name, {}).get(CERTIFICATE, "")
+        is_kept = self.pki.kept(f"-client-{name}", holder, "client") in with_chain
         shared = company_certificates(self.pki.signatures, self.pki.rotation)
         generation = self.pki.rotation.trust("client").signs
         files: dict[str, pulumi.Input[str]] = {
             CA: self.pki.trusted("client").apply(lambda own: bundle([own, *shared])),
-            CERTIFICATE: kept.get(CERTIFICATE, UNKNOWN),
+            CERTIFICATE: with_chain if is_kept else UNKNOWN,
             KEY: self.pki.key(key_name(f"{self.late.spec.name}-client-{name}", generation)),
         }
         return files | ({PASSWORD: self._passwords[name]} if name in self._passwords else {})

@@ -40,12 +40,12 @@ class ExpectedPki:
             return pulumi.Output.from_input(bundle(own))
         return self.adopted(plane).apply(lambda adopted: bundle(adopted + own))
 
-    def keeps(self, suffix: str, holder: CertificateHolder, plane: Plane) -> bool:
-        """Return whether this run changes neither the certificate `suffix` nor the trusted CAs."""
+    def kept(self, suffix: str, holder: CertificateHolder, plane: Plane) -> str:
+        """Return the certificate `suffix`, or UNKNOWN if this run changes it or the trusted CAs."""
         request = self.state.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
         leaf = self.state.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
         subject, lifetime = request.get("subject") or {}, self.configured.leaf
-        return (
+        is_kept = (
             self._keeps_trust
             and leaf.get("caCertPem") == self._ca(plane, self.rotation.trust(plane).signs)
             and leaf.get("validityPeriodHours") == lifetime.validity_days * HOURS_PER_DAY
@@ -54,6 +54,7 @@ class ExpectedPki:
             and set(request.get("dnsNames") or ()) == set(holder.names)
             and set(request.get("ipAddresses") or ()) == set(holder.addresses)
         )
+        return str(leaf["certPem"]) if is_kept else UNKNOWN
 
     def _ca(self, plane: Plane, generation: int) -> str:
         if chain := self.signatures.chains[plane, generation]:

@@ -26,14 +26,11 @@ def shell_input(script: str, data: str, recorded: str = "") -> str:
     `recorded` is the stdin in the state, if any. Its encoding is reused if the script is unchanged.
     """
     encoded, recorded_data = _split(recorded)
-    if (
-        encoded
-        and recorded_data == data
-        and _installed_by(_decode(encoded)) == _installed_by(script)
-    ):
-        return recorded
+    previous = encoded and _decode(encoded)
     # The zlib of another machine can compress differently, which must not look like a change.
-    if not encoded or _decode(encoded) != script:
+    if previous != script:
+        if previous and recorded_data == data and _installed_by(previous) == _installed_by(script):
+            return recorded
         encoded = _encode(script)
     return f"{_READER.format(size=len(encoded))}{encoded}{data}"
 

@@ -2,7 +2,7 @@
 
 import re
 import shlex
-from collections.abc import Iterable
+from functools import cache
 from pathlib import Path
 
 from etcd_cluster.shell import library
@@ -21,7 +21,8 @@ ACTIVITIES = {
 _STAGE_LINE = re.compile(r"^(INSTALL_MEMBER=|begin_stage |  resume_package ).*\n", re.MULTILINE)
 
 
-def as_stages(names: Iterable[str]) -> str:
+@cache
+def as_stages(names: tuple[str, ...]) -> str:
     """Join the named scripts and their library parts into one script that reports its failure."""
     texts = [library.source_line("for_install"), library.source_line("stages")]
     for name in names:

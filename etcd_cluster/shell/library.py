@@ -33,6 +33,7 @@ def with_parts(text: str) -> str:
     return _SOURCE.sub(include, text)
 
 
+@cache
 def program_text(file: Path) -> str:
     """Return a script to install on hosts, with its parts inlined and its own comments kept."""
     return with_parts(file.read_text())

@@ -33,5 +33,5 @@ def check_layout(text: str) -> None:
             assert not re.search(r"\w[.,:]$|[.,] ([Tt]hen|[A-Z][a-z]+) ", line), (
                 f"words after a command: {line}\n{text}"
             )
-        elif not line.startswith((" ", ".recovery/")):
+        elif not line.startswith((" ", ".recovery/", ".clients/")):
             assert not line.startswith((".", ",")), f"punctuation after a command: {line}\n{text}"

@@ -9,12 +9,9 @@ from etcd_cluster.state.desired import FileSet
 from tests.helpers.desired_states import desired, etcd
 from tests.helpers.machines import Machine, hexadecimal, printed
 from tests.helpers.minors import Minors
+from tests.simulated_pulumi.providers import KilledError
 
 TEXTS = ("HOSTS_BLOCK", "ENDPOINTS", "FIREWALL", "FIREWALL_SERVICE")
-
-
-class KilledError(BaseException):
-    """The run was killed. This is no Exception, so that no code handles it."""
 
 
 @dataclass

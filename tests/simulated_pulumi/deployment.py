@@ -4,7 +4,7 @@ The rules are those of Pulumi 3.278. test_against_pulumi.py compares the two.
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Literal, NamedTuple
@@ -39,6 +39,7 @@ class Hook(NamedTuple):
 class Deployment:
     verb: Verb
     is_preview: bool
+    forced: Collection[str]  # the URNs of --replace
     previous: Resources
     providers: Mapping[str, Provider]  # by the type of resource
     operations: Operations
@@ -66,7 +67,8 @@ class Deployment:
         resources = (*self._registered.values(), *self._remaining.values())
         urns = {one.urn: one.urn for one in resources}
         urns |= {old: new for old, new in self._renamed.items() if new in self._registered}
-        return tuple(one.with_references(urns) for one in resources)
+        unchanged = {urn for urn in urns if urns[urn] == urn}
+        return tuple(one if one.references <= unchanged else one.with_references(urns) for one in resources)
 
     def former_urn(self, urn: str) -> str:
         """Return the URN under which the previous state has a resource that this run has found by an alias."""
@@ -189,7 +191,8 @@ class Deployment:
     def _change(self, old: Resource, new: Resource) -> Change:
         triggers = plain([old.replacement_trigger, new.replacement_trigger])
         is_triggered = has_unknown(triggers) or (None not in triggers and triggers[0] != triggers[1])
-        if old.pending_replacement or is_triggered or new.deleted_with in self._replaced:
+        is_forced = new.urn in self.forced
+        if old.pending_replacement or is_triggered or is_forced or new.deleted_with in self._replaced:
             return Change.REPLACE
         with_options = replace(old, ignore_changes=new.ignore_changes, replace_on_changes=new.replace_on_changes)
         return self._diff(with_options, new.inputs, new.replace_on_changes)

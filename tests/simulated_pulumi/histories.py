@@ -25,6 +25,7 @@ class Step:
     verb: Verb
     resources: Described | None = None  # None: a refresh or destroy without --run-program
     faults: tuple[str, ...] = field(default=(), kw_only=True)
+    replaced: tuple[str, ...] = field(default=(), kw_only=True)  # the URNs of --replace
 
     def prepare(self, folder: Path) -> None:
         """Write the files with which the program in this folder runs the step."""
@@ -45,7 +46,8 @@ def simulate(stack: Stack, step: Step, folder: Path, **options: Any) -> Result:
     step.prepare(folder)
     program = None if step.resources is None else folder / "__main__.py"
     with chdir(folder):
-        return stack.run(step.verb, program, {"command:local:Command": Command(_run_in_shell)}, **options)
+        providers = {"command:local:Command": Command(_run_in_shell)}
+        return stack.run(step.verb, program, providers, replaced=step.replaced, **options)
 
 
 def _run_in_shell(call: Call) -> Printed:
@@ -151,6 +153,11 @@ HISTORIES: dict[str, list[Step]] = {
             {name: one | {"input": "2"} for name, one in STASHES.items()}
             | {"p": {"kind": "provider"}, "a": {"replacement_trigger": 2}, "b": {"provider": "p"}}
         ),
+    ],
+    "a replacement on request": [
+        up(chain(ONE, **FIRST)),
+        up(chain(ONE, **FIRST)),
+        Step("up", chain(ONE, **FIRST), replaced=("urn:pulumi:test::test::command:local:Command::a",)),
     ],
     "aliases": [up(group("1")), up(RENAMED, "fail update h-a"), up(RENAMED)],
     "the program in a refresh and a destroy": [

@@ -8,6 +8,17 @@ from types import SimpleNamespace
 from typing import Any
 
 
+@contextmanager
+def _as_other_thread() -> Iterator[None]:
+    """Let the code in this context run an event loop of its own."""
+    loop = asyncio._get_running_loop()
+    asyncio._set_running_loop(None)
+    try:
+        yield
+    finally:
+        asyncio._set_running_loop(loop)
+
+
 class SimulatedLoop(asyncio.BaseEventLoop):
     """Calls `when_idle` if no task can go on. If that finds nothing to do, the clock jumps to the next timer."""
 
@@ -25,7 +36,7 @@ class SimulatedLoop(asyncio.BaseEventLoop):
 
         def call() -> None:
             try:
-                with self._as_other_thread():
+                with _as_other_thread():
                     returned.set_result(function(*arguments))
             except Exception as error:
                 returned.set_exception(error)
@@ -39,21 +50,19 @@ class SimulatedLoop(asyncio.BaseEventLoop):
 
     def _wait(self, seconds: float | None) -> list[object]:
         if seconds != 0:
-            with self._as_other_thread():
+            with _as_other_thread():
                 has_worked = self._when_idle()
             if not has_worked:
                 assert seconds is not None, "the run hangs: all its tasks wait for each other"
                 self._now += seconds
         return []
 
-    @contextmanager
-    def _as_other_thread(self) -> Iterator[None]:
-        """Let the code in this context run an event loop of its own."""
-        asyncio._set_running_loop(None)
-        try:
-            yield
-        finally:
-            asyncio._set_running_loop(self)
+    def end_tasks(self) -> None:
+        """Cancel the tasks that are left. Otherwise their `finally` blocks would run during a later test."""
+        while tasks := asyncio.all_tasks(self):
+            for task in tasks:
+                task.cancel()
+            self.run_until_complete(asyncio.wait(tasks))
 
     def _process_events(self, _events: object) -> None:
         pass

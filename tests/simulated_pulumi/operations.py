@@ -37,7 +37,7 @@ class Operations:
     killed_after: int | None = None  # operations
     done: list[Operation] = field(default_factory=list)
     _started: list[Started] = field(default_factory=list)
-    _waiting: list[tuple[Started, WaitingError]] = field(default_factory=list)
+    _waiting: list[tuple[Started, WaitingError, int]] = field(default_factory=list)  # with the number in `done`
 
     async def run[Result](self, operation: Operation, effect: Callable[[], Result]) -> Result:
         result: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
@@ -47,6 +47,9 @@ class Operations:
     def finish_one(self) -> bool:
         """Let one operation take effect, and return False if none has started."""
         if not self._started:
+            self._started = [one for one, _, seen in self._waiting if seen < len(self.done)]
+            self._waiting = [one for one in self._waiting if one[0] not in self._started]
+        if not self._started:
             return self._give_up_waiting()
         if len(self.done) == self.killed_after:
             raise KilledError
@@ -55,18 +58,16 @@ class Operations:
         try:
             started.result.set_result(started.effect())
         except WaitingError as error:
-            self._waiting.append((started, error))
+            self._waiting.append((started, error, len(self.done)))
         except OperationFailedError as error:
             started.result.set_exception(error)
         else:
             self.done.append(started.operation)
-            self._started += [one for one, _ in self._waiting]
-            self._waiting.clear()
         return True
 
     def _give_up_waiting(self) -> bool:
         if not self._waiting:
             return False
-        started, error = self._waiting.pop(0)
+        started, error, _ = self._waiting.pop(0)
         started.result.set_exception(error)
         return True

@@ -14,11 +14,11 @@ class OperationFailedError(Exception):
 
 
 class WaitingError(OperationFailedError):
-    """The operation waits for another one. It is tried again after each, and fails if none is left."""
+    """The operation waits for another one. It is tried again after the others, and fails if none is left."""
 
 
 class KilledError(BaseException):
-    """Pulumi is killed. The state stays as it was last saved, and no more code of the run has any effect."""
+    """The run is killed. This is no Exception, so that no code handles it. Pulumi's state stays as it was saved."""
 
 
 class Change(IntEnum):

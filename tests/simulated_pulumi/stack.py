@@ -1,9 +1,8 @@
 """A stack on the simulated engine, with the commands of Pulumi that change it."""
 
-import asyncio
 import contextvars
 import runpy
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -19,6 +18,7 @@ from tests.simulated_pulumi.loop import SimulatedLoop
 from tests.simulated_pulumi.monitor import Message, Monitor
 from tests.simulated_pulumi.operations import OLDEST_FIRST, Operation, Operations, Order
 from tests.simulated_pulumi.providers import KilledError, Provider, Stash
+from tests.simulated_pulumi.sdk import faster_sdk
 from tests.simulated_pulumi.state import Resources
 
 ORGANIZATION = "organization"  # of every stack on a self-managed backend
@@ -48,8 +48,10 @@ class Stack:
     def export(self, *, show_secrets: bool = True) -> dict[str, Any]:
         return state.exported(self.resources, show_secrets=show_secrets)
 
-    def unprotect_all(self) -> None:
-        self.resources = tuple(replace(one, protect=False) for one in self.resources)
+    def unprotect(self, urns: Collection[str] | None) -> None:
+        """Do what `pulumi state unprotect` does for these resources, or with --all for None."""
+        chosen = {one for one in self.resources if urns is None or one.urn in urns}
+        self.resources = tuple(replace(one, protect=False) if one in chosen else one for one in self.resources)
 
     def run(
         self,
@@ -60,11 +62,13 @@ class Stack:
         is_preview: bool = False,
         order: Order = OLDEST_FIRST,
         killed_after: int | None = None,
+        replaced: Collection[str] = (),
     ) -> Result:
         """Run a command with --skip-preview, or only its preview. Without a program, it lacks --run-program."""
         deployment = Deployment(
             verb=verb,
             is_preview=is_preview,
+            forced=replaced,
             previous=self.resources,
             providers={"pulumi:index:Stash": Stash(), **providers},
             operations=Operations(order, killed_after),
@@ -77,7 +81,8 @@ class Stack:
             return deployment.operations.finish_one()
 
         work = self._run_program(program, monitor, deployment) if program else deployment.finish()
-        is_killed = contextvars.Context().run(_run_until_killed, work, deployment, finish_operation)
+        with faster_sdk():
+            is_killed = contextvars.Context().run(_run_until_killed, work, deployment, finish_operation)
         if not is_killed:
             deployment.save_stack_outputs()
             self._save(deployment)
@@ -116,13 +121,5 @@ def _run_until_killed(work: Any, deployment: Deployment, finish_operation: Calla
             return True
         finally:
             deployment.is_stopped = True
-            _end_tasks(loop)
+            loop.end_tasks()
     return False
-
-
-def _end_tasks(loop: asyncio.AbstractEventLoop) -> None:
-    """Cancel the tasks that are left. Otherwise their `finally` blocks would run during a later test."""
-    while tasks := asyncio.all_tasks(loop):
-        for task in tasks:
-            task.cancel()
-        loop.run_until_complete(asyncio.wait(tasks))

@@ -4,6 +4,7 @@ import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
+from functools import cached_property
 from typing import Any, Self
 
 from tests.simulated_pulumi.values import Properties, is_secret, plain
@@ -38,7 +39,7 @@ class Resource:
     delete: bool = False  # it was replaced, and waits for its deletion
     pending_replacement: bool = False  # it was deleted, and waits for its replacement
 
-    @property
+    @cached_property
     def name(self) -> str:
         return self.urn.rpartition("::")[2]
 
@@ -50,11 +51,16 @@ class Resource:
     def provider_urn(self) -> str:
         return self.provider.rpartition("::")[0]
 
-    @property
+    @cached_property
     def needs(self) -> set[str]:
         """The URNs that it depends on, other than by being a child."""
         of_properties = (urn for urns in self.property_dependencies.values() for urn in urns)
         return {*self.dependencies, *of_properties, self.deleted_with, self.provider_urn} - {""}
+
+    @cached_property
+    def references(self) -> set[str]:
+        """All URNs that it contains."""
+        return {self.urn, self.parent, *self.needs} - {""}
 
     def with_references(self, urns: Mapping[str, str]) -> Self:
         """Return it with each URN replaced by its value in `urns`. Dependencies that are not there are dropped."""

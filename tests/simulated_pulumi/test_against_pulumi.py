@@ -47,8 +47,9 @@ def planned(pulumi: real.Stack) -> list[str]:
 
 
 def run(pulumi: real.Stack, step: Step) -> tuple[int, str]:
-    with_program = ["--run-program"] * (step.verb != "up" and step.resources is not None)
-    with pulumi.start(step.verb, "--yes", "--skip-preview", "--parallel=16", *with_program) as process:
+    options = ["--run-program"] * (step.verb != "up" and step.resources is not None)
+    options += [f"--replace={urn}" for urn in step.replaced]
+    with pulumi.start(step.verb, "--yes", "--skip-preview", "--parallel=16", *options) as process:
         (pulumi.directory / "pulumi.pid").write_text(str(process.pid))
         text, _ = process.communicate(timeout=real.SECONDS)
     if process.returncode >= 0:

@@ -3,14 +3,10 @@
 import base64
 import json
 import re
-from datetime import UTC, datetime
-from functools import cache
 from typing import Any
 
-from cryptography import x509
-from cryptography.hazmat.primitives import serialization
-from cryptography.hazmat.primitives.asymmetric import ed25519
-
+from tests.walk.certificates import common_name, signer_of
+from tests.walk.contents import certificates
 from tests.walk.world import World
 
 READING = {"accounts", "adoption_accounts", "accounts_served", "try_tools", "tools_certificate"}
@@ -18,16 +14,8 @@ DENIED = "etcdserver: permission denied"
 KINDS = {"read": 0, "write": 1, "readwrite": 2}
 
 
-@cache
-def _certificate(common_name: str) -> str:
-    key, now = ed25519.Ed25519PrivateKey.generate(), datetime.now(UTC)
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
-    made = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now).sign(key, None)
-    return made.public_bytes(serialization.Encoding.PEM).decode()
-
-
 def tools_user(world: World, name: str) -> str:
-    return "root" if "-root" in world.machines[name].current.credentials else f"{name}-tools"
+    return common_name(world.machines[name].current.files["tools"])
 
 
 def are_tools_root(world: World, name: str) -> bool:
@@ -50,8 +38,10 @@ class AccountScripts:
 
     def is_root(self: Any) -> bool:
         """For a script that takes the newest tools certificate of the host if it is denied."""
-        own = f"credentials/{self.world.stack.number}g"
-        has_newer = any(store.startswith(own) and "-root" in store for store in self.machine.installed)
+        stores = (store.removeprefix("credentials/") for store in self.machine.installed)
+        tools = [certificates[store]["tools"] for store in stores if store in certificates]
+        own = f"{self.world.stack.number}g"
+        has_newer = any(signer_of(one).startswith(own) and common_name(one) == "root" for one in tools)
         return has_newer or are_tools_root(self.world, self.name)
 
     def _inspect(self: Any) -> str:
@@ -82,7 +72,7 @@ class AccountScripts:
     _adoption_accounts = _accounts
 
     def _accounts_served(self: Any) -> str:
-        return f"gateway on\nserver {_encoded(_certificate(self.name))}\n" if self.machine.current else ""
+        return f"gateway on\nserver {_encoded(self.machine.served_files['server'])}\n" if self.machine.current else ""
 
     def _change_accounts(self: Any) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
@@ -98,4 +88,4 @@ class AccountScripts:
         self.require(are_tools_root(self.world, self.name), DENIED, 1)
 
     def _tools_certificate(self: Any) -> str:
-        return _certificate(tools_user(self.world, self.name))
+        return self.machine.current.files["tools"]

@@ -5,6 +5,7 @@
 
 import hashlib
 import re
+import shlex
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
@@ -18,6 +19,7 @@ from etcd_cluster.advice.actions import (
     Command,
     CopyFile,
     FreeSpace,
+    Local,
     Mount,
     MoveAway,
     OnHost,
@@ -34,17 +36,20 @@ from etcd_cluster.advice.actions import (
     WriteHostKey,
 )
 from etcd_cluster.config.namespace import Place, key_path
+from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE
+from tests.simulated_libvirt.virsh import run_virsh
 from tests.walk.accounts import change_users
 from tests.walk.client_hosts import start
 from tests.walk.commands import UP, Line
+from tests.walk.configuration import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared, key_number
 from tests.walk.connections import user_of
 from tests.walk.etcd import BUG, REFUSED, is_fragile
 from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, can_come_back, lose_state, write_successor
-from tests.walk.laws import DESTROY
+from tests.walk.new_worlds import new_world
+from tests.walk.program.images import uri_of
 from tests.walk.scripts import save_snapshot
-from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared, key_number
 from tests.walk.users import CLIENT
-from tests.walk.vm_engine import new_world, refresh, unprotect
+from tests.walk.vms import Members, update_hosts, update_libvirt
 from tests.walk.world import FRAGILE_RELEASES, Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
@@ -83,17 +88,21 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
 def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     match action:
         case Again():
-            return None if "--run-program" in action.add else [_again(line, action)]  # the model has no program
+            return [_again(line, action)]
         case Pulumi():
             return _pulumi(world, action.arguments)
         case Command():
             return _command(action.arguments)
         case Wait():
             return []
+        case Local():
+            return _local(world, action.command)
         case RaiseKey(key=("limits", "observe")):  # in effect, no host is slow then
             return repairs_of_hosts(world, (name for name, one in world.machines.items() if one.login == "is slow"))
         case ByHand():
             return _task(world, action, line)
+        case BringBack() if any(not world.hypervisors[uri].is_reachable for uri in world.uris.values()):
+            return start_hypervisors(world)
         case BringBack():
             machines = [world.machines[name] for name in action.members]
             return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
@@ -104,6 +113,32 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
         case _:
             works = [_edit(world, action)]
     return None if None in works else works
+
+
+def _local(world: World, line: str) -> list[Work] | None:
+    """Export the passphrase, or run virsh, which needs a hypervisor that is up."""
+
+    def virsh() -> None:
+        update_libvirt(world)
+        code, _, errors = run_virsh(words, world.hypervisors, Members(world))
+        assert code == 0, f"law 4: '{line}' fails: {errors}"
+        update_hosts(world)
+
+    if line == EXPORT_PASSPHRASE:
+        return [partial(setattr, world, "is_passphrase_typed", False)]
+    words = shlex.split(line)
+    return [virsh] if words[2] in world.hypervisors and world.hypervisors[words[2]].is_reachable else None
+
+
+def start_hypervisors(world: World) -> list[Work] | None:
+    down = [one for one in world.hypervisors.values() if not one.is_reachable]
+    return [partial(hypervisor.power_cycle, Members(world)) for hypervisor in down] or None
+
+
+def uri_corrections(world: World) -> list[Work] | None:
+    """Return the edit that takes back a typing error in the `uri`."""
+    right = next((number for number in (1, 2) if uri_of(number) in world.uris.values()), 1)
+    return [partial(_set, world, vms=world.configuration.vms._replace(hypervisor=right))]
 
 
 def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
@@ -193,26 +228,20 @@ def _again(line: Line, action: Again) -> Line:
 
 
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
-    if arguments == ("refresh",) and world.configuration.vms:
-        return [partial(refresh, world)]
-    if arguments[:2] == ("state", "unprotect"):
-        return [partial(unprotect, world, arguments[2])]
+    line, as_typed = ("pulumi", *arguments), partial(setattr, world, "deleting_verb", "destroy")
     if arguments[0] == "destroy" and world.is_destroy_wanted:
-        return [DESTROY]
+        return [as_typed, line]
     if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
         has_data = any(world.machines[name].good_data for name in world.stack.members)
-        return None if has_data else [partial(_destroy, world)]
-    return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
-
-
-def _destroy(world: World) -> None:
-    for name in world.stack.members:
-        if world.machines[name].power == "on":
-            world.machines[name] = Machine(key=world.machines[name].key)
-    lose_state(world)
+        return None if has_data else [as_typed, partial(setattr, world, "starts_anew", True), line]
+    # Otherwise the data are needed, and there is no other copy of the state.
+    return [line] if arguments[0] in {"up", "refresh", "state"} else None
 
 
 def _command(arguments: Line) -> list[Work] | None:
+    if "--cluster" in arguments:  # every command that the administrator types gets it
+        place = arguments.index("--cluster")
+        arguments = arguments[:place] + arguments[place + 2 :]
     match arguments:
         case ["status"]:
             return [("status", "--json")]
@@ -285,6 +314,12 @@ def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
     match action.task:
         case "stop_clients" | "set_backup_password":  # the model has no passwords
             return []
+        case "rename_client":
+            return [partial(_rename_clients, world)]
+        case "skip_check":
+            return [partial(_set, world, skipped=("domain",))]
+        case "repair_virsh":
+            return start_hypervisors(world)
         case "add_former_members":
             return [partial(_add_member, world, name) for name in action.members]
         case "choose_source":
@@ -467,6 +502,8 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
             return now.with_member((now.member(name) or Declared(name))._replace(key=key))
         case ["certificates", "authority", "generation"]:
             return now._replace(generation=int(named.value))
+        case ["hypervisors", _, "uri"]:
+            return now._replace(vms=now.vms._replace(hypervisor=int(re.search(r"hv(\d)", named.value)[1])))
         case ["machine", "protect_data"]:
             return now._replace(protect_data=named.value == "true")
         case ["release", "version"]:
@@ -509,7 +546,7 @@ def _reverted(now: Configuration, previous: Configuration, keys: tuple[Place, ..
                 now = now._replace(version=previous.version, downgrade=previous.downgrade)
             case ["settings"]:
                 now = now._replace(settings=previous.settings)
-            case ["image" | "machine", *_]:
+            case ["image" | "machine" | "hypervisors", *_]:
                 now = now._replace(vms=previous.vms)
             case ["members"]:
                 now = now._replace(members=previous.members)
@@ -530,6 +567,12 @@ def _apply(world: World, before: Configuration, edited: Configuration) -> None:
 
 def _set(world: World, **keys: object) -> None:
     world.configuration = world.configuration._replace(**keys)
+
+
+def _rename_clients(world: World) -> None:
+    """Give the clients with hosts new names, and do without the one that has none if it was removed before."""
+    is_removed = "other" in world.stack.outputs.get("removed_clients", ())
+    _set(world, suffix=f"-n{world.count()}", other_client="" if is_removed else world.configuration.other_client)
 
 
 def _add_member(world: World, name: str) -> None:
@@ -554,7 +597,8 @@ def _replace_host(world: World, name: str) -> None:
 def _new_stack(world: World) -> None:
     lose_state(world)
     if world.configuration.vms:
-        world.machines = new_world(world.configuration).machines
+        empty = new_world(world.configuration)
+        world.machines, world.hypervisors, world.uris, world.spares = empty.machines, empty.hypervisors, {}, {}
         return
     for name in world.configuration.names:
         _switch_off(world.machines[name])

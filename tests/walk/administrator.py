@@ -7,10 +7,11 @@ from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, FixOption, Repair
 from etcd_cluster.common.copies import copy_with
 from tests.walk import client_hosts
-from tests.walk.actions import Work, repairs_of_hosts, work
+from tests.walk.actions import Work, repairs_of_hosts, start_hypervisors, uri_corrections, work
 from tests.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.walk.etcd import BUG, REFUSED, settle
 from tests.walk.laws import DESTROY, BrokenLawError
+from tests.walk.program.company import sign_requests, unsigned_requests
 from tests.walk.scripts import NOT_WRITABLE, token_of
 from tests.walk.states import state_of
 from tests.walk.world import FRAGILE_RELEASES, World
@@ -21,8 +22,7 @@ LONGEST = 30  # commands
 def lead_out(world: World, first: Line) -> None:
     """Follows the advice from this command on until the cluster is healthy; BrokenLawError if it does not get there."""
     world.history.append("the administrator begins")
-    known, certain = world.writes, _certain_writes(world)
-    _follow(world, first)
+    known, certain = world.writes, _follow(world, first)
     if world.is_destroyed:
         return
     if unhealthy := [name for name in world.configuration.names if not world.serves(name)]:
@@ -65,8 +65,12 @@ def _certain_writes(world: World) -> frozenset[int]:
     return frozenset().union(*(world.machines[name].data.writes for name in able))
 
 
-def _follow(world: World, first: Line) -> None:
-    """Ends when `pulumi up` has succeeded, and `status` has nothing to say after it, or when a destroy has."""
+def _follow(world: World, first: Line) -> set[int]:
+    """Follow the advice, and return the writes that it had to keep at any time.
+
+    This ends when `pulumi up` has succeeded, and `status` has nothing to say after it, or when a destroy has.
+    """
+    certain: set[int] = set()
     waiting: list[Work] = [first]
     visited: set[tuple[int, Line, Fix]] = set()
     is_applied = False
@@ -77,9 +81,15 @@ def _follow(world: World, first: Line) -> None:
             settle(world)
             continue
         state = state_of(world)
+        certain |= _certain_writes(world)
         outcome = command(world, *step)
         visit = state, step, outcome.fix  # the state leaves out what the stack has recorded
         is_applied = (is_applied and step == STATUS) or (step == UP and not outcome.code)
+        if _is_signature_requested(world, outcome):
+            sign_requests(world)
+            world.history.append("> the company signs the requests")
+            waiting = [UP, *waiting]
+            continue
         if not outcome.code and not outcome.fix and first == DESTROY:
             waiting = waiting or [DESTROY]
             continue
@@ -90,6 +100,13 @@ def _follow(world: World, first: Line) -> None:
             raise BrokenLawError("law 4: the advice leads in a circle")
         visited.add(visit)
         waiting = [*_advised(world, outcome), *(one for one in waiting if one not in {UP, STATUS, step})]
+    return certain
+
+
+def _is_signature_requested(world: World, outcome: Outcome) -> bool:
+    return "need certificates from your company" in outcome.message + outcome.progress and bool(
+        unsigned_requests(world)
+    )
 
 
 def _advised(world: World, outcome: Outcome) -> list[Work]:
@@ -109,10 +126,12 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 
 
 def _named_repairs(world: World, outcome: Outcome) -> list[Work] | None:
-    """Return the repair of the host whose error names a read-only disk, or says in prose how to correct its login."""
+    """Return the repair of a read-only disk, a login or a hypervisor, if the error asks for that in prose."""
     names = re.findall(
         rf"^(m\d): (?:.*{NOT_WRITABLE}|no access to the host|the host is slow)", outcome.message, re.MULTILINE
     )
+    if re.search(r"the hypervisor h .* is unreachable", outcome.message):
+        return start_hypervisors(world) or uri_corrections(world)
     return repairs_of_hosts(world, names)
 
 

@@ -3,30 +3,14 @@
 import base64
 import json
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
-from functools import cache
-from ipaddress import ip_address
 from typing import Any
 
-from cryptography import x509
-from cryptography.hazmat.primitives import serialization
-from cryptography.hazmat.primitives.asymmetric import ed25519
-
-from tests.helpers.desired_states import etcd
 from tests.walk.accounts import DENIED, are_tools_root
-from tests.walk.observed import CLOCK, members_json, status_json
+from tests.walk.contents import has_gateway
+from tests.walk.observed import members_json, status_json
 from tests.walk.world import Kept
 
-READING = {"adoption_process", "adoption_files", "adoption_ask"}
-
-
-@cache
-def _certificate(name: str) -> str:
-    key, subject, now = ed25519.Ed25519PrivateKey.generate(), x509.Name([]), datetime.fromtimestamp(CLOCK, UTC)
-    addresses = [x509.IPAddress(ip_address(address)) for address in ("127.0.0.1", etcd(name).address)]
-    builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, now, now + timedelta(days=365))
-    made = builder.add_extension(x509.SubjectAlternativeName(addresses), critical=False).sign(key, None)
-    return made.public_bytes(serialization.Encoding.PEM).decode()
+READING = {"adoption_process", "adoption_files", "adoption_ask", "adoption_record"}
 
 
 def _printed(**values: str) -> str:
@@ -37,12 +21,13 @@ class AdoptionScripts:
     """A part of `Shell`."""
 
     def _adoption_process(self: Any) -> str:
-        member = etcd(self.name)
+        address = self.world.address(self.name)
         files = [f"--{port}{file}-file=/f" for port in ("", "peer-") for file in ("cert", "key", "trusted-ca")]
-        urls = [f"--listen-client-urls={member.client_url}", f"--listen-peer-urls={member.peer_url}"]
+        gateway = f"--enable-grpc-gateway={has_gateway[self.machine.current.names.settings]}".lower()
+        urls = [f"--listen-client-urls=https://{address}:2379", f"--listen-peer-urls=https://{address}:2380"]
         return _printed(
             pid="7",
-            arguments="\0".join(["etcd", "--client-cert-auth", *files, *urls]),
+            arguments="\0".join(["etcd", "--client-cert-auth", gateway, *files, *urls]),
             owner="1:1 etcd",
             data="/opt/etcd/data",
             log="/opt/etcd/data/member/wal",
@@ -53,7 +38,17 @@ class AdoptionScripts:
         )
 
     def _adoption_files(self: Any) -> str:
-        return _printed(**{f"certificates{number}": _certificate(self.name) for number in range(4)})
+        files = self._running_files()
+        names = ("server", "client-ca", "peer", "peer-ca")
+        return _printed(**{f"certificates{number}": files[name] for number, name in enumerate(names)})
+
+    def _running_files(self: Any) -> dict[str, str]:
+        trusted = {name: self.machine.current.files[name] for name in ("client-ca", "peer-ca")}
+        return {**self.machine.served_files, **trusted}
+
+    def _adoption_record(self: Any) -> str:
+        """The model has no password of the backups."""
+        return _printed(**{"member.json": self.machine.kept.record}) if self.machine.kept else ""
 
     def _adoption_ask(self: Any) -> str:
         if not self.machine.opened:
@@ -77,9 +72,9 @@ class AdoptionScripts:
     def _adoption_take_over(self: Any) -> None:
         machine = self.machine
         if self["PID"]:
-            signer, trusted = machine.certificates
+            signer, _ = machine.certificates
             saved = (machine.identity, machine.initial, machine.current)
-            machine.kept = Kept("begun", self["TOKEN"], self["RECORD"], signer, trusted, *saved)
+            machine.kept = Kept("begun", self["TOKEN"], self["RECORD"], signer, self._running_files(), *saved)
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
         machine.current, machine.enabled = self.require_file_set(), True
         machine.start()

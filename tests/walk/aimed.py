@@ -15,9 +15,8 @@ from random import Random
 from tempfile import TemporaryDirectory
 
 from tests.walk import events
+from tests.walk.configuration import CLIENT_HOSTS, Hardware
 from tests.walk.edges import simulated
-from tests.walk.stack import CLIENT_HOSTS
-from tests.walk.vm_state import Hardware
 from tests.walk.walk import Aim, walk
 
 WEIGHTS: dict[events.Event, int] = {

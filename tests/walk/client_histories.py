@@ -3,8 +3,8 @@
 from tests.helpers.wrapping import one_line
 from tests.walk.client_hosts import working
 from tests.walk.commands import UP, command
+from tests.walk.configuration import CLIENT_HOSTS
 from tests.walk.histories import cluster
-from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.world import World
 
 ALL = list(CLIENT_HOSTS)

@@ -9,10 +9,9 @@ from dataclasses import dataclass
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.ssh.script import CHANGED, Script
-from tests.walk.connections import can_connect, is_allowed, reconnect, user_of, works
-from tests.walk.observed import CLOCK
-from tests.walk.scripts import certificate_of
-from tests.walk.stack import address
+from tests.walk.certificates import CLOCK
+from tests.walk.configuration import address, member_at
+from tests.walk.connections import can_connect, is_allowed, reconnect, works
 from tests.walk.world import Cluster, Node, World
 
 READING = {
@@ -51,8 +50,8 @@ kind: ClusterConfiguration
 """
 
 
-def url(member: str) -> str:
-    return f"https://{address(member)}:2379"
+def url(member: str, key: int = 1) -> str:
+    return f"https://{address(member, key)}:2379"
 
 
 def host_of(name: str) -> str:
@@ -61,7 +60,8 @@ def host_of(name: str) -> str:
 
 
 def members_in(world: World, text: str) -> tuple[str, ...]:
-    return tuple(name for name in world.machines if url(name) in text or f"//{name}." in text)
+    """Return the members whose present hosts have an endpoint in the text."""
+    return tuple(name for name, one in world.machines.items() if url(name, one.key) in text or f"//{name}." in text)
 
 
 def endpoints(world: World, node: Node) -> tuple[str, ...]:
@@ -80,10 +80,11 @@ def kubeadm_init(world: World) -> None:
     """Each control plane node that has its files gets an API server."""
     for name, node in world.nodes.items():
         if name.startswith("cp") and node.files and not node.manifest and name in world.configuration.clients:
-            node.manifest = MANIFEST.format(",".join(map(url, world.configuration.names)))
+            urls = [url(member.name, member.key) for member in world.configuration.members]
+            node.manifest = MANIFEST.format(",".join(urls))
             start(world, node)
             if world.serving and not kubeadm_config(world):
-                write_kubeadm_config(world, CLUSTER_CONFIGURATION.format([*map(url, world.configuration.names)]))
+                write_kubeadm_config(world, CLUSTER_CONFIGURATION.format(urls))
 
 
 def kubeadm_config(world: World, member: str = "") -> str:
@@ -140,8 +141,8 @@ class ClientShell:
             lines.append(f"file {name} {_digest(text)} {'600' if name in {'client.key', 'password'} else '644'} 0 root")
         for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
             lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
-        if user := user_of(node):
-            lines.append(f"certificate {_encoded(certificate_of(user).decode())}")
+        if certificate := node.files.get("client.crt"):
+            lines.append(f"certificate {_encoded(certificate)}")
         lines += ["failed yes"] * node.has_failed_check
         lines += ["pending yes"] * (node.previous is not None) + ["reload yes"] * node.needs_reload
         if node.manifest:
@@ -190,10 +191,11 @@ class ClientShell:
         return "\n".join(f"{name} {'open' if self._is_open(name) else 'closed'} " for name in self["NAMES"].split())
 
     def _is_open(self, name: str) -> bool:
-        member = next((one for one in self.world.machines if address(one) == name), None)
-        if member is None:
+        if not name[0].isdecimal():
             return self.node.has_dns
-        return bool(self.world.machines[member].running) and is_allowed(self.world, self.host, member)
+        member = member_at(name)
+        is_there = self.world.address(member) == name and bool(self.world.machines[member].running)
+        return is_there and is_allowed(self.world, self.host, member)
 
     def _result(self) -> None:
         self.node.has_failed_check = bool(self["FAILED"])

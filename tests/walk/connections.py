@@ -7,7 +7,9 @@ every packet.
 import re
 from ipaddress import ip_address, ip_network
 
-from tests.walk.stack import DB_PREFIX, client_address, pem_names, served_names
+from tests.walk.certificates import authorities_in, common_name, dns_names, leaf_of, signer_of, verifies
+from tests.walk.configuration import DB_PREFIX, client_address
+from tests.walk.users import Users
 from tests.walk.world import Connection, Node, Watch, World
 
 WATCHES = (Watch("other", "/other/"), Watch("other", "/app/"), Watch("stranger", "/app/"))
@@ -15,7 +17,7 @@ WATCHES = (Watch("other", "/other/"), Watch("other", "/app/"), Watch("stranger",
 
 def user_of(node: Node) -> str:
     """Return the common name of the client's certificate file, or an empty string."""
-    return node.files.get("client.crt", "").rpartition(" ")[2]
+    return common_name(node.files.get("client.crt", ""))
 
 
 def is_allowed(world: World, host: str, member: str) -> bool:
@@ -31,16 +33,15 @@ def can_connect(world: World, host: str, member: str, authorities: str, certific
     machine = world.machines[member]
     if not machine.opened or not is_allowed(world, host, member):
         return False
-    signer, trusted = machine.certificates
-    if "-revoked" in machine.current.credentials or "-new" in machine.current.credentials:
-        signer, trusted = trusted[-1], trusted[-1:]
-    chain = [one for one in trusted if one[0] == signer[0] and one <= signer]
-    return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
+    trusted, chain = authorities_in(machine.current.files["client-ca"]), machine.served_files["server"]
+    if machine.current.credentials.endswith("-new"):  # the phase `check` tries the newest CA alone
+        trusted, chain = [max(trusted)], leaf_of(chain)
+    return verifies(authorities, chain) and signer_of(certificate) in trusted
 
 
 def _finds(world: World, node: Node, member: str) -> bool:
-    current = world.machines[member].current
-    served = served_names(member, current) if current and node.has_dns else ()
+    machine = world.machines[member]
+    served = dns_names(machine.served_files["server"]) if machine.current and node.has_dns else ()
     return all(name in served for name in node.names if name.startswith(member))
 
 
@@ -78,6 +79,12 @@ def open_watches(world: World) -> None:
             machine.watches |= {watch for watch in WATCHES if machine.data.users.can_read(*watch)}
 
 
+def _is_permitted(node: Node, connection: Connection, users: Users, right: str) -> bool:
+    """A client of the gateway has a certificate without a user, and logs in with its password."""
+    by_password = [user for user, password in users.passwords.items() if password == node.files.get("password")]
+    return any(users.allows(user, right) for user in ([connection.user] if connection.user else ["", *by_password]))
+
+
 def works(world: World, host: str) -> bool:
     """Return whether the client's requests succeed. It spreads them over all connections that are alive."""
     node = world.nodes[host]
@@ -88,7 +95,7 @@ def works(world: World, host: str) -> bool:
         return False
     right = "root" if node.manifest else f"readwrite {DB_PREFIX}"
     answers = [
-        world.machines[member].data.users.allows(connection.user, right)
+        _is_permitted(node, connection, world.machines[member].data.users, right)
         for member, connection in node.connections.items()
         if world.has_quorum(member) and member in world.cluster_of(member).voters and is_allowed(world, host, member)
     ]

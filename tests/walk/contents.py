@@ -1,12 +1,21 @@
-"""The file sets on simulated hosts, whose parts say what they contain, such as the settings "faster-2"."""
+"""The file sets on simulated hosts, whose parts say what they contain, such as the settings "faster-2".
+
+The program names directories after a digest of their content, so all worlds can share what the names stand for.
+"""
 
 from collections.abc import Mapping
+from functools import cache
 
 from etcd_cluster.state.desired import FileSet
+from tests.walk.certificates import authorities_in, common_name, issue_number, signer_of
+
+meanings: dict[str, str] = {}  # of settings, and of the digests of backups and timers
+has_gateway: dict[str, bool] = {}  # by settings
+certificates: dict[str, Mapping[str, str]] = {}  # the public files of credentials, by their fingerprint
 
 
 class Contents(FileSet):
-    """A file set of the real program, which names its directories after digests."""
+    """A file set in plain words. Its credentials are the CA of its certificates, the trusted ones, and peculiarities."""
 
     names: FileSet
 
@@ -14,17 +23,30 @@ class Contents(FileSet):
     def id(self) -> str:
         return self.names.id
 
-
-def with_meanings(names: FileSet, meanings: Mapping[str, str]) -> FileSet:
-    installed, dash, variant = names.credentials.partition("-")  # the phase `check` derives the variant "new"
-    if installed not in meanings:
-        return names
-    settings, credentials = meanings[names.settings], meanings[installed] + dash + variant
-    trusted = meanings[installed].partition("-")[2].removesuffix("-root") + dash + variant
-    restart = f"{names.version}-{settings}-{trusted}"
-    return Contents(release=names.version, settings=settings, credentials=credentials, restart=restart, names=names)
+    @property
+    def files(self) -> Mapping[str, str]:
+        """The installed certificates, by the names of their files without the ending."""
+        return certificates[self.names.credentials.partition("-")[0]]
 
 
-def names_of(file_set: FileSet) -> FileSet:
-    """Return the names that a script finds on the host."""
-    return file_set.names if isinstance(file_set, Contents) else file_set
+@cache
+def contents_of(names: FileSet) -> Contents:
+    fingerprint, dash, variant = names.credentials.partition("-")  # hosts derive the variants "new" and "former"
+    files, settings = certificates[fingerprint], meanings[names.settings]
+    peers, clients = (sorted({*authorities_in(files[name])}) for name in ("peer-ca", "client-ca"))
+    trusted = "+".join(peers) + "-revoked" * (len(clients) < len(peers))
+    leaves = "-root" * (common_name(files["tools"]) == "root")
+    leaves += f"-leaf{issue_number(files['peer'])}" * bool(issue_number(files["peer"]))
+    return Contents(
+        release=names.version,
+        settings=settings,
+        credentials=f"{signer_of(files['peer'])}-{trusted}{leaves}{dash}{variant}",
+        restart=f"{names.version}-{settings}-{trusted}{'-new' * (variant == 'new')}-{has_gateway[names.settings]}",
+        names=names,
+    )
+
+
+def wanted_files(file_sets: Mapping[str, FileSet]) -> Contents | None:
+    """Return what the members are meant to run, or None if no host has received that yet."""
+    installed = (one for one in file_sets.values() if one.credentials.partition("-")[0] in certificates)
+    return next((contents_of(one) for one in installed if one.settings in meanings), None)

@@ -1,56 +1,38 @@
-"""Connects the product to the simulated world. Only what leaves the process is replaced: SSH, and `pulumi`."""
+"""Connects the product to the simulated world. Only what leaves the process is replaced: SSH, `pulumi` and virsh."""
 
-import asyncio
 import importlib
-import json
-import os
-from collections.abc import Iterator
+import math
+import pkgutil
+import sys
+from collections.abc import Coroutine, Iterator
 from contextlib import closing, contextmanager, nullcontext
-from functools import cache
+from datetime import datetime
+from functools import cache, lru_cache
 from pathlib import Path
-from types import SimpleNamespace
-from unittest import mock
 
 import pytest
 
-from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.problems import problem_with_fix
+import etcd_cluster
 from etcd_cluster.apply.interrupt import Interrupts
-from etcd_cluster.config.parse import parse
-from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.observe.parse import parse_host
-from etcd_cluster.plan.preview.preview import Preview, preview
 from etcd_cluster.snapshot.contents import SnapshotContents
-from etcd_cluster.stack.deletions import DELETE_VOLUMES, HOSTS_LOST
-from etcd_cluster.stack.pulumi_run import PLUGIN, PulumiRun, current_run
+from etcd_cluster.ssh import connections as ssh
+from etcd_cluster.stack.current_config import parse_spec
+from etcd_cluster.stack.defaults import _has_safe_defaults
+from etcd_cluster.stack.pulumi_run import PulumiRun
 from etcd_cluster.state.accounts import Accounts
-from etcd_cluster.state.health import health_issues
-from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from etcd_cluster.workflows.status.model import ClusterStatus, with_edits
+from tests.simulated_libvirt.programs import simulated_programs
+from tests.simulated_pulumi.loop import SimulatedLoop
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_status
-from tests.walk.preflight import run_preflight
-from tests.walk.stack import STACK, Configuration, written
-from tests.walk.world import World
+from tests.walk.periods import time_of
+from tests.walk.program import advice, cli
+from tests.walk.vms import Members
 
 runs: list[Run] = []  # the last one is the command that runs now
-previews: list[RefusalError] = []  # the refusal of the last one: Pulumi gets only its text
 folders: list[Path] = []  # the last one is the project directory of the simulation
-_parents: list[SimpleNamespace] = []  # the parent processes of the command that runs now
-
-
-@cache
-def _spec(configuration: Configuration) -> ClusterSpec:
-    return parse(written(configuration))
-
-
-def _configured(*_: object) -> ClusterSpec:
-    configuration = runs[-1].world.configuration
-    clients = {"clients": configuration.clients, "check": configuration.check}
-    clients["update_kubeadm_config"] = configuration.update_kubeadm_config
-    keys = {"vms": configuration.vms, "on_leave": configuration.on_leave, "protect_data": configuration.protect_data}
-    return _spec(Configuration(configuration.members, configuration.version, **keys, **clients))
 
 
 def connections(targets, *_: object, **__: object) -> Connections:
@@ -66,14 +48,6 @@ async def _contents(name: str, *_: object) -> SnapshotContents:
     return SnapshotContents(minor=minor, accounts=Accounts(users=data.users.roles_of), auth_switch=1)
 
 
-def _preview(seen, desired, *more: object) -> Preview:
-    found = preview(seen, desired, *more)
-    if found.refusal:
-        problem = found.refusal.removesuffix(problem_with_fix("", found.fix)).rstrip()
-        previews[:] = [RefusalError(problem, *found.fix, issues=health_issues(seen, desired))]
-    return found
-
-
 def _checked_status(*arguments) -> ClusterStatus:
     status = with_edits(*arguments)
     check_status(status)
@@ -84,97 +58,82 @@ def _no_connection(*_: object, **__: object) -> None:
     raise NotImplementedError("a module opens real SSH connections: add it to STAND_INS in tests/walk/edges.py")
 
 
-def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
-    for name in [member] if member else desired.names:
-        run_preflight(runs[-1], desired, name)
-    return []
+def _was_created_with_safe_defaults(*arguments) -> bool:
+    """Let a cluster have the defaults of 0.10.0, which only that release can record."""
+    return runs[-1].world.configuration.has_safe_defaults and _has_safe_defaults(*arguments)
 
 
-def _process(*arguments: str) -> SimpleNamespace:
-    return SimpleNamespace(cmdline=lambda: arguments, create_time=lambda: runs[-1].started_at, terminal=lambda: None)
-
-
-@contextmanager
-def started_by_pulumi(*, is_command: bool = True) -> Iterator[None]:
-    """In this context, a command or the program finds Pulumi among its parent processes. Otherwise it was typed."""
-    outside = [*_parents]
-    _parents[:] = [*[_process(PLUGIN, "127.0.0.1:1")] * is_command, _process("pulumi", runs[-1].verb)]
-    current_run.cache_clear()
-    try:
-        yield
-    finally:
-        _parents[:] = outside
-        current_run.cache_clear()
-
-
-@contextmanager
-def with_confirmations(world: World) -> Iterator[None]:
-    """Set the variables with which the administrator has waived checks of a destroy."""
-    variables = {
-        HOSTS_LOST.variable: "c" * world.is_loss_confirmed,
-        DELETE_VOLUMES.variable: "c" * world.is_deletion_confirmed,
-        WAIVER: "yes" * world.is_last_backup_waived,
-    }
-    with mock.patch.dict(os.environ, {name: value for name, value in variables.items() if value}):
-        yield
+class _Clock(datetime):
+    @classmethod
+    def now(cls, _zone: object = None) -> datetime:
+        return time_of(runs[-1].world.hours)
 
 
 def _without_lock(*arguments):
     return arguments[-1]()
 
 
-async def _at_once(function, *arguments: object) -> object:
-    return function(*arguments)
+def _run_coroutine(work: Coroutine) -> object:
+    """Stand in for `asyncio.run`, whose selector, threads and signal handlers take a tenth of a command's time."""
+    with closing(SimulatedLoop(lambda: False)) as loop:
+        try:
+            return loop.run_until_complete(work)
+        finally:
+            loop.end_tasks()
 
 
 STAND_INS = {
-    "etcd_cluster.components.bridge.probe:preview": _preview,
-    "etcd_cluster.apply.members.departures:Connections": connections,
-    "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
-    "etcd_cluster.workflows.members.vacate:Connections": connections,
-    "etcd_cluster.workflows.destroy.check_logins:Connections": connections,
-    "etcd_cluster.cli.preflight.checks:Connections": connections,
-    "etcd_cluster.cli.shared.verdict:Connections": connections,
-    "etcd_cluster.components.bridge.probe:Connections": connections,
-    "etcd_cluster.cli.shared.on_hosts:Connections": connections,
-    "etcd_cluster.cli.restore.command:Connections": connections,
-    "etcd_cluster.workflows.restore.prepare:read_on_host": _contents,
-    "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
-    "etcd_cluster.stack.current_config:read_without_secrets": lambda *_, **__: written(runs[-1].world.configuration),
-    "etcd_cluster.components.stack.neighbours:own_name": lambda: STACK,
-    "etcd_cluster.components.engine.messages:RefusedRunError": lambda refusal: refusal,
-    "etcd_cluster.cli.preflight.checks:run_preflight": _passed_preflight,
-    "etcd_cluster.workflows.report.sections:_pulumi_output": lambda *_: "",
-    "psutil:Process": lambda: SimpleNamespace(parents=lambda: _parents),
     "asyncssh:connect": _no_connection,
-    "etcd_cluster.stack.renamed:read_stack_names": list,
-    "etcd_cluster.stack.current_config:read_valid_spec": _configured,
-    # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
-    "etcd_cluster.cli.shared.gate:change_under_lock": _without_lock,
+    "etcd_cluster.preflight.run:Uploads": connections,
+    "etcd_cluster.workflows.restore.prepare:read_on_host": _contents,
+    "etcd_cluster.stack.pulumi_cli:_run": lambda arguments, *_, **__: cli.answer(runs[-1], arguments),
+    "psutil:Process": cli.this_process,
+    "etcd_cluster.stack.defaults:_has_safe_defaults": _was_created_with_safe_defaults,
+    "etcd_cluster.components.cluster.promotion:datetime": _Clock,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
+    # The engine runs one command at a time, and repeats one that waits for another. Each starts too late to share facts.
+    "etcd_cluster.cli.shared.gate:change_under_lock": _without_lock,
+    "etcd_cluster.stack.cache:STARTED_AT": math.inf,
+    "etcd_cluster.preflight.run:STARTED_AT": math.inf,
+    # These only watch.
     "etcd_cluster.cli.status.show:with_edits": _checked_status,
+    **advice.WATCHERS,
     # These only save time.
-    "etcd_cluster.observe.cluster:parse_host": cache(parse_host),
-    "etcd_cluster.observe.client_hosts.parse:parse_client_host": cache(parse_client_host),
-    "asyncio:to_thread": _at_once,
+    "etcd_cluster.observe.cluster:parse_host": lru_cache(parse_host),
+    "etcd_cluster.observe.client_hosts.parse:parse_client_host": lru_cache(parse_client_host),
+    "etcd_cluster.stack.current_config:parse_spec": lru_cache(parse_spec),
+    "asyncio:run": _run_coroutine,
     "os:fsync": lambda _: None,
 }
+
+
+@cache
+def _users_of_ssh() -> list[str]:
+    """Return every module of the product that has the class `Connections`. None may be imported later."""
+    for module in pkgutil.walk_packages(etcd_cluster.__path__, "etcd_cluster."):
+        if not module.name.endswith("__main__") and ".project." not in module.name:
+            importlib.import_module(module.name)
+    own = (name for name in sys.modules if name.startswith("etcd_cluster."))
+    return [name for name in own if vars(sys.modules[name]).get("Connections") is ssh.Connections]
 
 
 @contextmanager
 def simulated(folder: Path) -> Iterator[None]:
     """In this context, commands work on simulated hosts. Their files on the operator's machine are in `folder`."""
-    with pytest.MonkeyPatch.context() as patch, closing(asyncio.new_event_loop()) as loop:
-        # No signal comes in a walk, and their handlers take a tenth of its time.
-        patch.setattr(asyncio, "run", loop.run_until_complete)
-        patch.setattr(Interrupts, "handled", nullcontext)
+    stand_ins = {f"{module}:Connections": connections for module in _users_of_ssh()} | STAND_INS
+    with (
+        pytest.MonkeyPatch.context() as patch,
+        simulated_programs(lambda: (runs[-1].world.hypervisors, Members(runs[-1].world))),
+    ):
+        patch.setattr(Interrupts, "handled", nullcontext)  # no signal comes in a walk
         patch.setattr(PulumiRun, "report", lambda *_, **__: False)  # so messages are printed
         patch.chdir(folder)
         folders[:] = [folder]
         for variable in ("XDG_STATE_HOME", "XDG_CACHE_HOME"):
             patch.setenv(variable, str(folder))
-        patch.setenv("PULUMI_COMMAND_STDOUT", json.dumps({}))
-        for place, stand_in in STAND_INS.items():
+        patch.setenv("PULUMI_COMMAND_STDOUT", "{}")
+        patch.delenv("SSH_AUTH_SOCK", raising=False)
+        for place, stand_in in stand_ins.items():
             module, _, name = place.partition(":")
             patch.setattr(importlib.import_module(module), name, stand_in)
         yield

@@ -1,5 +1,7 @@
 """What etcd and systemd do by themselves: start, crash, create data, elect a leader, migrate data."""
 
+import re
+from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
@@ -8,8 +10,8 @@ import yaml
 
 from etcd_cluster.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.state.desired import FileSet
+from tests.walk.configuration import GIB, member_at
 from tests.walk.connections import open_watches, reconnect
-from tests.walk.stack import GIB, address
 from tests.walk.world import FRAGILE_RELEASES, READ_ONLY, Cluster, Data, Entry, Machine, World
 
 NO_USER = "etcd.service: Failed at step USER spawning /opt/etcd/current/settings/guard: No such process"
@@ -25,18 +27,19 @@ REMOVED = "fatal: server error: the member has been permanently removed from the
 class Initial(NamedTuple):
     state: str
     token: str
-    names: frozenset[str]
+    addresses: Mapping[str, str]
 
 
 @cache
 def initial_of(text: str) -> Initial:
     block = yaml.safe_load(text)
-    return Initial(block["initial-cluster-state"], block["initial-cluster-token"], names_in(block["initial-cluster"]))
+    addresses = addresses_in(block["initial-cluster"])
+    return Initial(block["initial-cluster-state"], block["initial-cluster-token"], addresses)
 
 
-def names_in(members: str) -> frozenset[str]:
-    """The hosts in a value of `initial-cluster`. A member that never started has no name there."""
-    return frozenset(f"m{one.rpartition(':')[0].rpartition('.')[2]}" for one in members.split(","))
+def addresses_in(urls: str) -> dict[str, str]:
+    """Return the addresses in these URLs, by member. One that never started has no name in `initial-cluster`."""
+    return {member_at(address): address for address in sorted(re.findall(r"//(192[\d.]+):", urls), key=member_at)}
 
 
 def minor(file_set: FileSet) -> int:
@@ -47,11 +50,11 @@ def is_fragile(file_set: FileSet) -> bool:
     return file_set.settings.startswith("fragile") or file_set.release in FRAGILE_RELEASES
 
 
-def cluster_with(world: World, token: str, names: frozenset[str], version: int) -> Cluster:
+def cluster_with(world: World, token: str, addresses: Mapping[str, str], version: int) -> Cluster:
     """The cluster with this token. The first host that needs it makes it."""
     known = next((cluster for cluster in world.clusters.values() if cluster.token == token), None)
     if known is None:
-        entries = {name: Entry(world.count()) for name in sorted(names)}
+        entries = {name: Entry(world.count(), address) for name, address in addresses.items()}
         known = Cluster(world.count(), token, entries, version)
         world.clusters[known.number] = known
     return known
@@ -140,7 +143,7 @@ def _failed_start(world: World, name: str, machine: Machine) -> str:
 def _create_data(world: World, name: str, machine: Machine) -> str:
     initial = initial_of(machine.initial)
     if initial.state == "new":
-        cluster = cluster_with(world, initial.token, initial.names, minor(machine.current))
+        cluster = cluster_with(world, initial.token, initial.addresses, minor(machine.current))
         if not any(one.data and one.data.cluster == cluster.number for one in world.machines.values()):
             for entry in cluster.entries.values():
                 entry.started = False  # only the data remember it
@@ -149,8 +152,8 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
         cluster = next(
             one for one in world.clusters.values() if initial.token == one.token or adopted == f"{one.number:x}"
         )
-        answers = any(_admits(world.machines[other], name) for other in cluster.joined)
-        if not answers or set(cluster.entries) != initial.names:
+        answers = any(_admits(world.machines[other], world.address(name)) for other in cluster.joined)
+        if not answers or {name: one.address for name, one in cluster.entries.items()} != initial.addresses:
             return "fatal: discovery failed: cannot fetch cluster info from peer urls"
         if cluster.downgrade:
             return "fatal: discovery failed: incompatible with current running cluster"
@@ -161,14 +164,19 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
     return ""
 
 
-def _admits(one: Machine, name: str) -> bool:
-    return not one.files or address(name) in one.files
+def _admits(one: Machine, address: str) -> bool:
+    return not one.files or address in _listed_addresses(one.files)
 
 
-def answer_of_port(world: World, source: str, target: str) -> str:
-    """Return what a connection from the host `source` to the peer port of `target` meets."""
-    machine = world.machines[target]
-    if not machine.has_power or not _admits(machine, source):
+@cache
+def _listed_addresses(firewall: str) -> set[str]:
+    return set(re.findall(r"[\d.]+", firewall))
+
+
+def answer_of_port(world: World, source: str, address: str) -> str:
+    """Return what a connection from the host of `source` to the peer port at `address` meets."""
+    machine = world.machine_at(place) if (place := world.find(address)) else Machine(power="lost")
+    if not machine.has_power or not _admits(machine, world.address(source)):
         return "silent"
     return "open" if machine.running else "refused"
 
@@ -176,7 +184,8 @@ def answer_of_port(world: World, source: str, target: str) -> str:
 def _connected(world: World, first: str, second: str) -> bool:
     """One open firewall is enough: without a stream, etcd posts its messages (`pick` in rafthttp/peer.go)."""
     one, other = world.machines[first], world.machines[second]
-    return _trusts(one, other) and _trusts(other, one) and (_admits(one, second) or _admits(other, first))
+    is_open = _admits(one, world.address(second)) or _admits(other, world.address(first))
+    return _trusts(one, other) and _trusts(other, one) and is_open
 
 
 def _trusts(one: Machine, other: Machine) -> bool:

@@ -10,21 +10,21 @@ from random import Random
 from etcd_cluster.cli.shared.catalog import load_command
 from tests.walk.accounts import change_users
 from tests.walk.commands import STATUS, UP, command
+from tests.walk.configuration import GIB, KEYS_PER_ADDRESS, NAMES, Declared
 from tests.walk.connections import user_of
 from tests.walk.etcd import settle
-from tests.walk.laws import DESTROY, REFRESH
+from tests.walk.laws import DESTROY
+from tests.walk.program.state import Stack
 from tests.walk.scripts import back_up
-from tests.walk.stack import GIB, NAMES, Declared, Stack
 from tests.walk.typed import TYPED, random_line
 from tests.walk.users import CLIENT
-from tests.walk.vm_engine import refresh
-from tests.walk.world import FRAGILE_RELEASES, LOGIN_FAULTS, READ_ONLY, READ_ONLY_ROOT, Machine, Shift, World
+from tests.walk.world import FRAGILE_RELEASES, LOGIN_FAULTS, READ_ONLY, READ_ONLY_ROOT, Machine, Place, Shift, World
 
 Event = Callable[[World, Random], str | None]
 EVENTS: dict[Event, int] = {}
-RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+RELEASES = ("3.5.40", "3.6.20", "3.7.3")
 NETWORKS = ("198.51.100.0/24",)
-WRONG_NETWORKS = ("198.51.100.2", "198.51.101.0/24")  # only cp2 is allowed
+WRONG_NETWORKS = ("198.51.100.2/32", "198.51.101.0/24")  # only cp2 is allowed
 IRREVERSIBLE = {"renewals", "leaf"}  # time causes them, not an edit
 
 
@@ -51,7 +51,7 @@ def _run(world: World, random: Random, *line: str) -> None:
     command(world, *line, killed_after=killed_after)
 
 
-def _change(world: World, random: Random, may_wait: float = 0.2, **keys: object) -> None:
+def change(world: World, random: Random, may_wait: float = 0.2, **keys: object) -> None:
     """Edits the configuration, and mostly runs `pulumi up` at once."""
     world.before_edit = {key: getattr(world.configuration, key) for key in keys}
     world.configuration = world.configuration._replace(**keys)
@@ -115,7 +115,7 @@ def a_rollout_is_killed(world: World, random: Random) -> None:
 
 
 def an_adoption_is_killed(world: World, random: Random) -> None:
-    if (cluster_id := world.stack.cluster_id) and not world.configuration.vms and isinstance(world.stack, Stack):
+    if (cluster_id := world.stack.cluster_id) and not world.configuration.vms:
         lose_state(world)
         world.configuration = world.configuration._replace(adopt=cluster_id)
         world.history.append("the state is lost, and a new stack adopts the cluster")
@@ -147,12 +147,12 @@ def pulumi_destroy(world: World, random: Random) -> None:
 @event(1)
 def what_happens_to_data_changes(world: World, random: Random) -> None:
     on_leave = "keep_data" if world.configuration.on_leave == "delete_data" else "delete_data"
-    _change(world, random, on_leave=on_leave, before_destroy=random.choice(["optional", "required"]))
+    change(world, random, on_leave=on_leave, before_destroy=random.choice(["optional", "required"]))
 
 
 def consent_to_delete_is_withdrawn(world: World, random: Random) -> None:
-    _change(world, random, on_leave="delete_data")
-    _change(world, random, may_wait=0.7, on_leave="keep_data")
+    change(world, random, on_leave="delete_data")
+    change(world, random, may_wait=0.7, on_leave="keep_data")
 
 
 @event(4)
@@ -163,12 +163,12 @@ def an_edit_is_reverted(world: World, random: Random) -> None:
     keys = {key: value for key, value in world.before_edit.items() if key not in IRREVERSIBLE}
     if keys:
         world.history.append("the last edit is reverted")
-        _change(world, random, may_wait=0.5, **keys)
+        change(world, random, may_wait=0.5, **keys)
 
 
 @event(2)
 def backups_change(world: World, random: Random) -> None:
-    _change(
+    change(
         world, random, **random.choice([{"backup": not world.configuration.backup}, {"keep": random.randrange(1, 9)}])
     )
 
@@ -177,9 +177,9 @@ def backups_change(world: World, random: Random) -> None:
 def an_edit_is_interrupted_and_reverted(world: World, random: Random) -> None:
     """No run follows the revert, so only `status` can tell what the hosts have."""
     edit = random.choice([{"backup": not world.configuration.backup}, {"keep": 1}, {"settings": "plain"}])
-    _change(world, random, may_wait=1, **edit)
+    change(world, random, may_wait=1, **edit)
     command(world, *UP, killed_after=random.randint(1, len(world.configuration.members) + 1))
-    _change(world, random, may_wait=1, **world.before_edit)
+    change(world, random, may_wait=1, **world.before_edit)
     command(world, *STATUS)
 
 
@@ -187,22 +187,22 @@ def an_edit_is_interrupted_and_reverted(world: World, random: Random) -> None:
 def a_setting_is_tried_and_taken_back(world: World, random: Random) -> None:
     """It runs for some time. Its revert may pause or be killed."""
     previous = world.configuration.settings
-    _change(world, random, may_wait=1, settings=random.choice(["faster", "slower"]))
+    change(world, random, may_wait=1, settings=random.choice(["faster", "slower"]))
     for line in (UP, *[STATUS] * random.randrange(4)):
         command(world, *line)
     pause_after = min(random.randrange(2), (len(world.configuration.members) - 1) // 2)
-    _change(world, random, may_wait=0, settings=previous, pause_after=pause_after)
+    change(world, random, may_wait=0, settings=previous, pause_after=pause_after)
 
 
 @event(2)
 def settings_change(world: World, random: Random) -> None:
-    _change(world, random, settings=random.choice(["plain", "faster", "refused"]))
+    change(world, random, settings=random.choice(["plain", "faster", "refused"]))
 
 
 @event(1)
 def a_change_pauses(world: World, random: Random) -> None:
     if len(world.configuration.members) > 2:
-        _change(world, random, pause_after=1, settings=random.choice(["faster", "slower"]))
+        change(world, random, pause_after=1, settings=random.choice(["faster", "slower"]))
 
 
 @event(3)
@@ -210,11 +210,13 @@ def a_paused_change_meets_another_event(world: World, random: Random) -> None:
     """Each of these events can give more members the configured files."""
     if len(world.configuration.members) < 3:
         return
-    keys = random.choice([{"settings": "faster"}, {"settings": "slower"}, {"version": _next_release(world, RELEASES)}])
-    _change(world, random, may_wait=0.3, pause_after=1, **keys)
+    keys = random.choice([{"settings": "faster"}, {"settings": "slower"}, {"version": next_release(world, RELEASES)}])
+    change(world, random, may_wait=0.3, pause_after=1, **keys)
     others = [data_are_deleted, a_member_is_added, a_member_is_rebuilt, a_member_is_removed, the_cas_are_revoked]
     if world.configuration.vms:
         others += [the_image_changes, the_vms_are_resized] * 2
+    if world.stack.desired.get("authentication"):
+        others += [the_rights_of_a_client_change] * 2
     world.history += filter(None, [random.choice(others)(world, random)])
 
 
@@ -222,14 +224,14 @@ def a_paused_change_meets_another_event(world: World, random: Random) -> None:
 def a_paused_change_meets_a_new_host(world: World, random: Random) -> str | None:
     if len(world.configuration.members) < 3 or world.configuration.vms:
         return None
-    _change(world, random, may_wait=0, pause_after=1, settings=random.choice(["faster", "slower"]))
+    change(world, random, may_wait=0, pause_after=1, settings=random.choice(["faster", "slower"]))
     return a_host_is_reinstalled_with_a_new_key(world, random)
 
 
 @event(2)
 def a_bad_change_meets_stopped_members(world: World, random: Random) -> None:
     """Most members are stopped on files that work, and some of their hosts are off."""
-    _change(world, random, may_wait=0.5, settings="refused")
+    change(world, random, may_wait=0.5, settings="refused")
     names = world.configuration.names
     for name in sorted(random.sample(names, len(names) // 2 + 1)):
         machine = world.machines[name]
@@ -248,7 +250,7 @@ def the_cluster_is_taken_out_of_its_program(world: World, random: Random) -> Non
     _run(world, random, *DESTROY)
 
 
-def _next_release(world: World, releases: tuple[str, ...]) -> str:
+def next_release(world: World, releases: tuple[str, ...]) -> str:
     """Return the one of `releases` with the next minor version, or the last one."""
     return next((one for one in releases if one[:3] > world.configuration.version[:3]), releases[-1])
 
@@ -259,8 +261,8 @@ def a_change_stops_members_later(world: World, random: Random) -> str | None:
     if world.configuration.settings == "fragile" or world.configuration.version in FRAGILE_RELEASES:
         return None  # no advice could tell two such changes apart
     patch = next(one for one in FRAGILE_RELEASES if one[:3] == world.configuration.version[:3])
-    edits = [{"settings": "fragile"}, {"version": patch}, {"version": _next_release(world, FRAGILE_RELEASES)}]
-    _change(world, random, may_wait=1, **random.choice(edits))
+    edits = [{"settings": "fragile"}, {"version": patch}, {"version": next_release(world, FRAGILE_RELEASES)}]
+    change(world, random, may_wait=1, **random.choice(edits))
     if command(world, *UP).code:
         return None
     names = world.configuration.names
@@ -270,16 +272,21 @@ def a_change_stops_members_later(world: World, random: Random) -> str | None:
     return f"etcd crashes with this change on {', '.join(names)}"
 
 
+@event(2)
+def the_quota_changes(world: World, random: Random) -> None:
+    change(world, random, quota=random.choice([2, 3, 4]))
+
+
 @event(1)
 def revoke_former_is_added_alone(world: World, random: Random) -> None:
-    _change(world, random, revoke=True)
+    change(world, random, revoke=True)
 
 
 @event(3)
 def the_release_changes(world: World, random: Random) -> None:
     version = random.choice(RELEASES)
     is_earlier = version[:3] < world.configuration.version[:3]
-    _change(world, random, version=version, downgrade=version[:3] if is_earlier and random.random() < 0.7 else "")
+    change(world, random, version=version, downgrade=version[:3] if is_earlier and random.random() < 0.7 else "")
 
 
 @event(2)
@@ -289,27 +296,27 @@ def a_member_is_added(world: World, random: Random) -> None:
     if free:
         name = random.choice(free)
         added = world.configuration.with_member(Declared(name, world.machines[name].key))
-        _change(world, random, members=added.members)
+        change(world, random, members=added.members)
 
 
 @event(2)
 def a_member_is_removed(world: World, random: Random) -> None:
     if len(world.configuration.members) > 1:
         rest = world.configuration.without(random.choice(world.configuration.names))
-        _change(world, random, members=rest.members, pause_after=rest.pause_after)
+        change(world, random, members=rest.members, pause_after=rest.pause_after)
 
 
 @event(1)
 def a_member_is_rebuilt(world: World, random: Random) -> None:
     member = random.choice(world.configuration.members)
-    _change(world, random, members=world.configuration.with_member(member._replace(rebuild=member.rebuild + 1)).members)
+    change(world, random, members=world.configuration.with_member(member._replace(rebuild=member.rebuild + 1)).members)
 
 
 @event(3)
 def the_authorities_are_replaced(world: World, random: Random) -> None:
     completed = world.stack.completed
     if world.stack.rollout and completed.phase == "done" and completed.generation == world.configuration.generation:
-        _change(world, random, generation=completed.generation + 1, revoke=random.random() < 0.2)
+        change(world, random, generation=completed.generation + 1, revoke=random.random() < 0.2)
     for _ in range(random.randrange(3)):
         pulumi_up(world, random)
 
@@ -340,11 +347,12 @@ def the_state_is_lost(world: World, _: Random) -> str:
 
 
 def lose_state(world: World) -> None:
-    for member in world.configuration.members:  # no run would give up the previous host
-        if member.key == world.successors.pop(member.name, None):
-            world.configuration = world.configuration.with_member(member._replace(key=world.machines[member.name].key))
-    world.stack, world.previous = type(world.stack)(world.stack.authority + 1), None
+    for name in world.successors:  # no run would give up the previous host
+        member = world.configuration.member(name)._replace(key=world.machines[name].key)
+        world.configuration = world.configuration.with_member(member)
+    world.stack, world.previous = Stack(world.stack.number + 1), None
     world.configuration = world.configuration._replace(adopt="", replace=False)
+    world.company_files = {}
     world.before_edit = {}
 
 
@@ -352,12 +360,12 @@ def a_new_stack_adopts_the_cluster(world: World, random: Random) -> None:
     if cluster_id := world.stack.cluster_id:
         lose_state(world)
         world.history.append("the state is lost")
-        _change(world, random, adopt=cluster_id)
+        change(world, random, adopt=cluster_id)
 
 
 def the_adopted_certificates_are_replaced_or_kept(world: World, random: Random) -> None:
     if world.stack.completed.adopted:
-        _change(world, random, replace=not world.configuration.replace)
+        change(world, random, replace=not world.configuration.replace)
 
 
 # In other walks, only the advice after a lost state leads to an adoption.
@@ -373,11 +381,11 @@ ADOPTION_EVENTS: dict[Event, int] = {
 def a_wrong_host_key_is_written(world: World, random: Random) -> None:
     member = random.choice(world.configuration.members)
     world.history.append(f"a wrong host key is pasted for {member.name}")
-    _change(world, random, members=world.configuration.with_member(member._replace(key=-world.count())).members)
+    change(world, random, members=world.configuration.with_member(member._replace(key=member.key + 40)).members)
 
 
 def certificates_of_members_are_renewed(world: World, random: Random) -> None:
-    _change(world, random, renewals=world.configuration.renewals + 1)
+    change(world, random, renewals=world.configuration.renewals + 1)
 
 
 def data_are_deleted_while_etcd_runs(world: World, random: Random) -> str | None:
@@ -398,48 +406,29 @@ def the_end_of_an_adoption_is_killed_and_reverted(world: World, random: Random) 
         if world.stack.completed.phase != "sign":
             command(world, *UP)
     finishes = random.choice([True, False])
-    _change(world, random, may_wait=1, replace=finishes)
+    change(world, random, may_wait=1, replace=finishes)
     command(world, *UP, killed_after=random.randrange(6 * len(world.configuration.members)))
-    _change(world, random, replace=not finishes)
+    change(world, random, replace=not finishes)
 
 
 def a_revocation_is_killed_while_a_client_is_broken(world: World, random: Random) -> None:
     completed = world.stack.completed
     if world.stack.rollout and not completed.adopted:
         world.history.append(a_client_breaks(world, random))
-        _change(world, random, may_wait=1, generation=completed.generation + (completed.phase == "done"), revoke=True)
+        change(world, random, may_wait=1, generation=completed.generation + (completed.phase == "done"), revoke=True)
         command(world, *UP, killed_after=random.randrange(12 * len(world.configuration.members)))
         command(world, *UP)
-
-
-# only with the real program
-
-
-def an_edit_meets_a_refresh(world: World, random: Random) -> None:
-    """The refresh runs the program before any `pulumi up` has applied the edit. Half of the edits are reverted."""
-    now = world.configuration
-    rest = now.without(*now.names[1:2])
-    edits = [
-        {"settings": "faster", "backup": not now.backup},
-        {"generation": now.generation + 1, "revoke": random.random() < 0.5},
-        {"members": rest.members, "pause_after": rest.pause_after},
-        {"version": _next_release(world, RELEASES)},
-    ]
-    _change(world, random, may_wait=1, **random.choice(edits))
-    command(world, *REFRESH)
-    if random.random() < 0.5:
-        _change(world, random, **world.before_edit)
 
 
 # users
 
 
 def authentication_changes(world: World, random: Random) -> None:
-    _change(world, random, authentication=random.choice([True, True, True, False, None]))
+    change(world, random, authentication=random.choice([True, True, True, False, None]))
 
 
 def the_rights_of_a_client_change(world: World, random: Random) -> None:
-    _change(world, random, authentication=True, other_client=random.choice(["", "read", "write"]))
+    change(world, random, authentication=True, other_client=random.choice(["", "read", "write"]))
 
 
 def authentication_is_switched_by_hand(world: World, random: Random) -> str | None:
@@ -495,11 +484,11 @@ ACCOUNT_EVENTS: dict[Event, int] = {
 
 
 def certificates_are_renewed(world: World, random: Random) -> None:
-    _change(world, random, leaf=world.configuration.leaf + 1)
+    change(world, random, leaf=world.configuration.leaf + 1)
 
 
 def a_check_is_wrong(world: World, random: Random) -> None:
-    _change(world, random, check="false", leaf=world.configuration.leaf + random.randrange(2))
+    change(world, random, check="false", leaf=world.configuration.leaf + random.randrange(2))
 
 
 def the_host_of_a_client_fails(world: World, random: Random) -> str | None:
@@ -525,22 +514,22 @@ def a_file_of_a_client_is_deleted(world: World, random: Random) -> str:
 def the_clients_are_renamed(world: World, random: Random) -> None:
     authentication = world.configuration.authentication or random.random() < 0.7
     suffix = random.choice(sorted({"", "-b", "-c"} - {world.configuration.suffix}))
-    _change(world, random, suffix=suffix, authentication=authentication)
+    change(world, random, suffix=suffix, authentication=authentication)
 
 
 def the_networks_change(world: World, random: Random) -> None:
-    _change(world, random, networks=random.choice([(), NETWORKS, WRONG_NETWORKS, WRONG_NETWORKS]))
+    change(world, random, networks=random.choice([(), NETWORKS, WRONG_NETWORKS, WRONG_NETWORKS]))
 
 
 def a_permission_has_a_typo(world: World, random: Random) -> None:
-    _change(world, random, authentication=True, prefix="/bd/")
+    change(world, random, authentication=True, prefix="/bd/")
 
 
 def the_cas_are_revoked(world: World, random: Random) -> None:
     """Revoke in a new rotation, or in the phase that a rotation has reached."""
     completed = world.stack.completed
     if world.stack.rollout and not completed.adopted:
-        _change(world, random, generation=completed.generation + (completed.phase == "done"), revoke=True)
+        change(world, random, generation=completed.generation + (completed.phase == "done"), revoke=True)
 
 
 def a_rotation_pauses(world: World, random: Random) -> None:
@@ -548,7 +537,7 @@ def a_rotation_pauses(world: World, random: Random) -> None:
     the_authorities_are_replaced(world, random)
     if len(world.configuration.members) > 2:
         edit = world.before_edit
-        _change(world, random, may_wait=0, pause_after=1)
+        change(world, random, may_wait=0, pause_after=1)
         world.before_edit |= edit
         if random.random() < 0.5:
             an_edit_is_reverted(world, random)
@@ -635,11 +624,6 @@ def members_move_to_other_hosts(world: World, random: Random) -> None:
 
 
 def _move(world: World, random: Random, names: list[str]) -> None:
-    recorded = {name for name, resources in world.stack.members.items() if not resources.has_left}
-    # A successor has the address of the previous host, so the model can have only one for each member.
-    # And without a cluster of its own, a stack would take the previous host's cluster for one on the successor.
-    if not recorded >= {*names} or ((world.in_use or world.configuration.adopt) and not world.stack.cluster_id):
-        return
     world.before_edit = {"members": world.configuration.members}
     for name in names:
         write_successor(world, name)
@@ -685,12 +669,16 @@ def _plan_shifts(world: World, random: Random, names: list[str]) -> None:
 
 @event(1)
 def a_host_comes_back(world: World, random: Random) -> str | None:
-    away = [name for name, machine in world.machines.items() if machine.power in {"off", "silent"}]
+    """Its power, its login or its disk works again."""
+    faulty = {name: one for name, one in world.machines.items() if not one.is_accessible or one.read_only}
+    are_hypervisors_up = all(world.hypervisors[uri].is_reachable for uri in world.uris.values())
+    away = [name for name, machine in faulty.items() if can_come_back(machine) and are_hypervisors_up]
     if not away:
         return None
-    name = random.choice(away)
-    bring_back(world.machines[name])
-    return f"the host of {name} is back"
+    names = sorted(random.sample(away, random.randint(1, len(away))))
+    for name in names:
+        bring_back(world.machines[name])
+    return f"the hosts of {', '.join(names)} are back"
 
 
 @event(2)
@@ -759,7 +747,7 @@ def a_disk_is_not_mounted(world: World, random: Random) -> str | None:
     machine.disk = random.choice(["unmounted", "detached", "lost"])
     machine.stop()
     if machine.disk == "lost":
-        _erase(machine)
+        machine.erase()
     return f"{name} has booted, and its disk is {machine.disk}"
 
 
@@ -803,7 +791,7 @@ def data_are_damaged(world: World, random: Random) -> str | None:
 @event(1)
 def data_are_deleted(world: World, random: Random) -> str:
     name, machine = _host(world, random)
-    _erase(machine)
+    machine.erase()
     if machine.started:
         machine.start()
     return f"the data of {name} are deleted"
@@ -823,12 +811,12 @@ def the_database_is_full(world: World, random: Random) -> str | None:
 
 def the_image_changes(world: World, random: Random) -> None:
     vms = world.configuration.vms
-    _change(world, random, vms=vms._replace(image=vms.image + 1))
+    change(world, random, vms=vms._replace(image=vms.image + 1))
 
 
 def the_vms_are_resized(world: World, random: Random) -> None:
     vms = world.configuration.vms
-    _change(world, random, vms=vms._replace(memory=vms.memory + 1))
+    change(world, random, vms=vms._replace(memory=vms.memory + 1))
 
 
 def a_vm_is_deleted_with_its_volumes(world: World, random: Random) -> str:
@@ -839,13 +827,12 @@ def a_vm_is_deleted_with_its_volumes(world: World, random: Random) -> str:
 
 def the_protection_changes(world: World, random: Random) -> None:
     """The next step may delete volumes, also before a run has recorded the edit."""
-    _change(world, random, may_wait=0.5, protect_data=not world.configuration.protect_data)
+    change(world, random, may_wait=0.5, protect_data=not world.configuration.protect_data)
     random.choice([a_member_is_removed, pulumi_destroy, pulumi_up])(world, random)
 
 
-def pulumi_refresh(world: World, _: Random) -> str:
-    refresh(world)
-    return "$ pulumi refresh"
+def pulumi_refresh(world: World, _: Random) -> None:
+    command(world, "pulumi", "refresh")
 
 
 def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
@@ -867,21 +854,16 @@ def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
     return weights | dict.fromkeys(impossible, 0) | own | {the_protection_changes: 4}
 
 
-def _erase(machine: Machine) -> None:
-    machine.data, machine.archived = None, ()
-    machine.restore.beside = machine.restore.previous = None
-
-
 def can_come_back(machine: Machine) -> bool:
     return machine.power != "lost" and not machine.is_beyond_repair
 
 
 def write_successor(world: World, name: str) -> None:
     """Write another, empty host into the configuration. The previous one keeps running."""
-    world.successors[name] = 100 * world.count()
-    world.configuration = world.configuration.with_member(
-        world.configuration.member(name)._replace(key=world.successors[name])
-    )
+    keys = [world.machine_at(place).key for place in world.places if place.name == name]
+    member = world.configuration.member(name)._replace(key=(max(keys) // KEYS_PER_ADDRESS + 1) * KEYS_PER_ADDRESS)
+    world.spares[Place(name, member.address)] = Machine(key=member.key)
+    world.configuration = world.configuration.with_member(member)
 
 
 def bring_back(machine: Machine) -> None:

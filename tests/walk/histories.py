@@ -1,29 +1,48 @@
 """Builds short histories by hand, and lets the administrator lead out of them."""
 
 from collections.abc import Callable
+from dataclasses import replace
 
+from tests.simulated_pulumi.state import Resource
+from tests.walk import edges
 from tests.walk.administrator import lead_out
-from tests.walk.commands import STATUS, UP, Line, command
+from tests.walk.commands import KILLED, STATUS, UP, Line, command
+from tests.walk.configuration import GIB, NAMES, Configuration, Declared
 from tests.walk.etcd import settle
-from tests.walk.stack import GIB, NAMES, Configuration, Declared
-from tests.walk.vm_engine import new_world
+from tests.walk.hosts import Run
+from tests.walk.new_worlds import after_first_run
+from tests.walk.program.runs import run_pulumi
 from tests.walk.world import Machine, World
 
 
 def cluster(size: int = 3, **keys: object) -> World:
-    world = new_world(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
-    assert command(world, *UP).code == 0
-    return world
+    """Return a healthy cluster. Tests share its first run, so a patch that must affect that run has no effect."""
+    return after_first_run(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
 
 
 def killed_when(has_happened: Callable[[World], object], world: World, line: Line = UP) -> World:
     """The world after a command that was killed as soon as this had happened."""
-    for changes in range(30):
-        copy = world.copy()
-        command(copy, *line, killed_after=changes)
-        if has_happened(copy):
-            return copy
-    raise AssertionError("it never happens")
+    copy = world.copy()
+    assert command(copy, *line, killed_when=has_happened).code == KILLED or has_happened(copy), "it never happens"
+    return copy
+
+
+def previewed(world: World) -> str:
+    """Return all messages of `pulumi preview`."""
+    edges.runs[:] = [Run(world)]
+    return "\n".join(message.text for message in run_pulumi(edges.runs[-1], ("up",), is_preview=True).messages)
+
+
+def guarded_resources(world: World) -> list[Resource]:
+    """Return the state without the resources whose deletion only checks that a destroy may begin."""
+    return [one for one in world.stack.pulumi.resources if one.name not in {"c-machine.protect_data", "c-logins"}]
+
+
+def edit_state(world: World, name: str, **fields: object) -> None:
+    """Change a resource of the state, as an earlier release or an import can have left it."""
+    stack = world.stack.pulumi
+    [old] = [one for one in stack.resources if one.name == name and one.custom]
+    stack.resources = tuple(replace(one, **fields) if one is old else one for one in stack.resources)
 
 
 def assert_leads_out(world: World) -> None:

@@ -1,6 +1,7 @@
 """Stands in for SSH: the connections of one command to the simulated hosts."""
 
-from collections.abc import Iterable
+import time
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Self
 
@@ -10,14 +11,15 @@ from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.ssh.no_shell import no_shell_error
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredMember
-from tests.helpers.world import KilledError
+from tests.simulated_pulumi.providers import KilledError
 from tests.walk import client_hosts
+from tests.walk.configuration import LIMITS, host_key
 from tests.walk.scripts import READING, Shell
-from tests.walk.stack import LIMITS, host_key
-from tests.walk.world import READ_ONLY, World
+from tests.walk.world import READ_ONLY, Machine, Place, World
 
 SLOW = 2.0  # seconds for a script on a slow host: more than limits.observe, and less than limits.step
 SLEEP = 2.0  # the shortest sleep, in seconds: nothing happens meanwhile, so more looks would only cost time
+STARTING = {"bootstrap", "start_learner", "prepare_restore", "start"}  # they make a host the one that its member uses
 
 
 @dataclass
@@ -26,10 +28,14 @@ class Run:
 
     world: World
     changes: int | None = None  # it is killed after so many changes
+    operations: int | None = None  # or after so many operations of Pulumi
+    killed_when: Callable[[World], object] | None = None  # or as soon as this is true
     now: float = 0.0
+    made_changes: int = 0
     is_killed: bool = False
-    verb: str = "up"  # if Pulumi runs it
-    started_at: float = 0.0  # when that process began; 0: its commands share no notes
+    arguments: tuple[str, ...] = ("up",)  # of Pulumi, if it runs the command
+    pid: int = 0  # of that process
+    is_in_program: bool = False  # the program itself runs now. It is killed only between Pulumi's operations
     processes: int = 0  # that Pulumi has started for its resources
     has_shifted: bool = False
 
@@ -45,15 +51,21 @@ class Run:
 
     def change(self) -> None:
         """KilledError if the run does not live until its next change."""
-        if self.changes is not None:
-            self.changes -= 1
-            self.is_killed = self.changes < 0
+        self.is_killed |= self.made_changes == self.changes
+        self.survive()
+        self.made_changes += 1
+
+    def survive(self) -> None:
+        """KilledError if the run is killed by now."""
+        self.is_killed |= bool(self.killed_when and self.killed_when(self.world))
         if self.is_killed:
             raise KilledError
 
 
 @dataclass
 class Session:
+    """A script that stays open. It answers only its first question."""
+
     answer: str
     first_line: str = "there"
 
@@ -70,7 +82,7 @@ class Connections:
 
     def __init__(self, run: Run, targets: Iterable[DesiredMember]) -> None:
         self._run = run
-        self._keys = {target.name: target.host.host_key for target in targets}
+        self._logins = {target.name: target.host for target in targets}
         self._locked: set[str] = set()
 
     async def __aenter__(self) -> Self:
@@ -82,21 +94,31 @@ class Connections:
     def hand_over(self) -> None:
         """No connection is worth keeping."""
 
+    def count_silence(self, *_: object) -> None:
+        """No host is waited for."""
+
     @property
     def names(self) -> tuple[str, ...]:
-        return tuple(self._keys)
+        return tuple(self._logins)
+
+    def host(self, name: str) -> tuple[World, Place, Machine]:
+        """Return the host at the address of this member. It can belong to the second cluster of the program."""
+        world, address = self._run.world, self._logins[name].address
+        if world.neighbour and world.neighbour.find(address):
+            world = world.neighbour
+        place = world.find(address)
+        return world, place, world.machine_at(place) if place else Machine(power="lost")
 
     def obstacle(self, name: str, seconds: float | None = None) -> UnreachableError | None:
         """Return the error of a script with this timeout, which is limits.step by default."""
         if host := client_hosts.host_of(name):
             return None if self._run.world.nodes[host].power == "on" else UnreachableError(name, "no route to host")
-        machine = self._run.world.machines[name]
+        _, place, machine = self.host(name)
         if machine.power != "on":
             return UnreachableError(name, "no route to host")
         if machine.login == "closes connections":
             return UnreachableError(name, "the host closes connections", exists=True, kind=FailureKind.CLOSED_BY_HOST)
-        keys = {machine.key, self._run.world.successors.get(name, machine.key)}
-        if self._keys[name] not in [host_key(name, key) for key in keys]:
+        if not place.uri and self._logins[name].host_key != host_key(place.name, machine.key):
             return UnreachableError(name, OTHER_HOST_KEY, has_other_host_key=True)
         if machine.login == "is slow":
             is_late = (seconds or LIMITS["step"]) < SLOW
@@ -107,22 +129,34 @@ class Connections:
 
     async def is_port_open(self, name: str, _port: int) -> bool:
         """The operator's machine is in none of the `client_networks`."""
-        machine = self._run.world.machines[name]
+        *_, machine = self.host(name)
         is_allowed = "\ttcp dport 2379 accept" in machine.files and not machine.closed
         return machine.power == "on" and bool(machine.running) and is_allowed
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
         if error := self.obstacle(name, seconds):
             raise error
-        if script.name not in READING | client_hosts.READING or self._run.is_killed:
+        is_change = script.name not in READING and script.name not in client_hosts.READING
+        if (is_change or self._run.is_killed) and not self._run.is_in_program:
             self._run.change()
         if client_hosts.host_of(name):
             unreachable = set(filter(self.obstacle, self.names))
             return client_hosts.ClientShell(self._run.world, name, script, unreachable).run()
-        return Shell(self._run.world, name, script).run()
+        world, place, _ = self.host(name)
+        if script.name in STARTING:
+            world.use(place)
+        if place not in world.spares:
+            return Shell(world, place.name, script).run()
+        elsewhere = world.copy()  # the model has the scripts only for the hosts that members use
+        elsewhere.use(place)
+        printed = Shell(elsewhere, place.name, script).run()
+        if is_change:
+            world.spares[place] = elsewhere.machines[place.name]
+        return printed
 
-    async def open_session(self, name: str, script: Script) -> Session:
-        return Session(await self.run(name, script))
+    async def open_session(self, name: str, script: Script) -> Session | PreflightSession:
+        printed = await self.run(name, script)
+        return PreflightSession(printed) if script.name == "preflight" else Session(printed)
 
     async def lock(self, names: Iterable[str]) -> bool:
         taken = {name for name in names if not self.obstacle(name)} - self._locked
@@ -134,3 +168,17 @@ class Connections:
 
     def clock(self) -> float:
         return self._run.now
+
+
+class PreflightSession(Session):
+    """The host has the right time, and opens no port for a test."""
+
+    async def ask(self, question: str, *_: object) -> str:
+        verb, *arguments = question.split()
+        answers = {
+            "facts": self.answer,
+            "clock": str(time.time()),
+            "reach": "".join(f"{destination} open\n" for destination in arguments),
+            "lost_packets": "".join(f"round_trip {destination} 0.001\n" for destination in arguments),
+        }
+        return answers.get(verb, "")

@@ -14,12 +14,13 @@ from etcd_cluster.plan.steps import WaitHealthy
 from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired
 from etcd_cluster.state.recorded import exported_resources
+from tests.walk.certificates import signer_of
 from tests.walk.client_hosts import working
+from tests.walk.configuration import DB_PREFIX, host_key
 from tests.walk.connections import reachable_anew
 from tests.walk.etcd import REFUSED, settle
 from tests.walk.promises import promise_checks
 from tests.walk.scripts import token_of
-from tests.walk.stack import DB_PREFIX
 from tests.walk.world import Machine, Restore, World
 
 if TYPE_CHECKING:
@@ -27,6 +28,10 @@ if TYPE_CHECKING:
 
 DESTROY = ("pulumi", "destroy")
 REFRESH = ("pulumi", "refresh", "--run-program")
+
+
+def is_destroy(line: tuple[str, ...]) -> bool:
+    return line[:2] == DESTROY
 
 
 class BrokenLawError(AssertionError):
@@ -54,6 +59,7 @@ def check(before: World, after: World, outcome: Outcome) -> None:
         a_revoked_ca_stays_revoked,
         no_client_gets_revoked_files_back,
         destructive_advice_needs_proof,
+        the_other_cluster_keeps_serving,
         *promise_checks(),
     ):
         for message in law(before, after, outcome):
@@ -90,14 +96,14 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: Outcome) -> 
 
 def a_command_that_only_reads_changes_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     name = outcome.line[0]
-    only_reads = outcome.line == REFRESH or (name != "pulumi" and not load_command(name).changes_cluster)
+    only_reads = outcome.line[:2] == REFRESH[:2] or (name != "pulumi" and not load_command(name).changes_cluster)
     if (only_reads or "--dry-run" in outcome.line) and (before.machines, before.nodes) != (after.machines, after.nodes):
         yield "law 1: the command only reads, and has changed a host"
 
 
 def a_refresh_records_nothing(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """It runs the program with the edited configuration, but applies none of it."""
-    if outcome.line != REFRESH:
+    if outcome.line[:2] != REFRESH[:2]:
         return
     old, new = before.stack.records, after.stack.records
     for urn in sorted(old.keys() | new.keys()):
@@ -116,6 +122,12 @@ def destructive_advice_needs_proof(_: World, after: World, outcome: Outcome) -> 
     is_restore = isinstance(first, Command) and first.arguments[0] == "restore"
     if is_restore or first == DESTROY_ACTION or isinstance(first, ReplaceHosts):
         yield f"law 3: a host with data was not reached, but the first advice is: {outcome.fix[0]}"
+
+
+def the_other_cluster_keeps_serving(before: World, after: World, _: Outcome) -> Iterator[str]:
+    """The administrator of a program with two clusters never wants to change or to destroy the second one."""
+    if before.neighbour and before.neighbour.serving and not after.neighbour.serving:
+        yield "law 3: the other cluster of the program served before the command, and does not serve after it"
 
 
 def working_files_are_kept(before: World, after: World, outcome: Outcome) -> Iterator[str]:
@@ -166,14 +178,14 @@ def a_restore_uses_its_source(before: World, _: World, outcome: Outcome) -> Iter
 
 def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """The password of the store is deleted with the stack, and exists nowhere else."""
-    if outcome.line != DESTROY:
+    if not is_destroy(outcome.line):
         return
     is_past_backup = before.stack.last_backup and not after.stack.last_backup
     if is_past_backup and after.store and not (after.has_recovery_page or after.is_last_backup_waived):
         yield "law 3: the destroy continues, although it deletes the only copy of the store's password"
-    for name, resources in before.stack.members.items() if not outcome.code else ():
+    for name, recorded in before.stack.members.items() if not outcome.code else ():
         machine = after.machines[name]
-        is_reachable = machine.power == "on" and machine.key == resources.declared.key
+        is_reachable = machine.power == "on" and recorded.host_key == host_key(name, machine.key)
         if is_reachable and machine.started and _is_own(before, name):
             yield f"law 2: the destroy has succeeded, but etcd still runs on {name}"
 
@@ -239,7 +251,8 @@ def _accepting(world: World) -> list[str]:
 
 
 def _has_warning(outcome: Outcome) -> bool:
-    return "warning: " in outcome.progress
+    """Return whether the run has said that it has paused, or has not reached a host."""
+    return bool(re.search("is paused|were skipped|is unreachable|no access to the host", outcome.progress))
 
 
 def success_means_the_configured_rights(before: World, after: World, outcome: Outcome) -> Iterator[str]:
@@ -292,7 +305,7 @@ def _may_lose_etcd(name: str, before: World, after: World, outcome: Outcome) -> 
         return True  # a restore can lose its members
     if node.previous and outcome.code > 128:
         return True  # a killed run has left it unchecked
-    is_revoked = after.stack.begun.revoked or after.stack.completed.revoked
+    is_revoked = after.stack.is_revoking or after.stack.completed.revoked
     is_denied = after.configuration.prefix != DB_PREFIX and not node.manifest
     is_alone = len(node.loaded[1] if node.loaded else ()) == 1 or len(before.serving) == 1
     has_last_connections = not reachable_anew(before, name) or (outcome.code > 128 and is_alone)
@@ -302,7 +315,7 @@ def _may_lose_etcd(name: str, before: World, after: World, outcome: Outcome) -> 
 
 def no_client_is_locked_out(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """Also one whose host is unreachable."""
-    if outcome.line == DESTROY:
+    if is_destroy(outcome.line):
         return
     declared = after.configuration.clients
     lost = {*working(before)}.intersection(declared).difference(working(after))
@@ -333,11 +346,9 @@ def a_revoked_ca_stays_revoked(before: World, after: World, outcome: Outcome) ->
 
 def no_client_gets_revoked_files_back(before: World, after: World, _: Outcome) -> Iterator[str]:
     """A rollback to these files would keep the client locked out after it is repaired."""
-    begun = after.stack.begun
-    newest = f"g{begun.generation} "
-    for name, node in after.nodes.items() if begun.revoked else ():
-        had_newest = newest in before.nodes[name].files.get("client.crt", "")
-        if had_newest and newest not in node.files.get("client.crt", newest):
+    for name, node in after.nodes.items() if after.stack.is_revoking else ():
+        old, new = (signer_of(one.files.get("client.crt", "")) for one in (before.nodes[name], node))
+        if new and new < old:
             yield f"law 3: the client on {name} has got its revoked certificate back"
 
 
@@ -354,8 +365,8 @@ def no_endless_wait(_: World, __: World, outcome: Outcome) -> Iterator[str]:
 def _given_up(world: World, outcome: Outcome) -> set[str]:
     """Return the hosts whose data this command may delete, according to today's configuration."""
     configuration = world.configuration
-    if outcome.line == DESTROY and (configuration.vms or configuration.on_leave == "delete_data"):
-        return {*world.stack.members, *world.stack.vms}
+    if is_destroy(outcome.line):
+        return {*world.stack.vms, *(world.stack.members if configuration.on_leave == "delete_data" else ())}
     if outcome.line[0] == "pulumi" and configuration.on_leave == "delete_data":
         return world.stack.members.keys() - configuration.names
     return set()
@@ -367,7 +378,7 @@ def _served(world: World) -> set[int]:
 
 def _may_interrupt(before: World, after: World, outcome: Outcome) -> bool:
     """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
-    if outcome.line == DESTROY:  # but members that this stack has not adopted are not its to stop
+    if is_destroy(outcome.line):  # but members that this stack has not adopted are not its to stop
         return all(_is_own(before, name) for name in before.serving)
     given_up = [one for name, one in before.machines.items() if after.machines[name].key != one.key]
     if any(machine.power == "silent" for machine in given_up) and len(before.serving) == 1:

@@ -1,23 +1,15 @@
 """What observe.sh prints on a simulated host."""
 
 import json
-from datetime import UTC, datetime
-from functools import cache
 
-from cryptography import x509
-from cryptography.hazmat.primitives.asymmetric import ed25519
-from cryptography.hazmat.primitives.serialization import Encoding
-
-from etcd_cluster.state.desired import FileSet
 from etcd_cluster.state.inventory import MISSING_USER
-from tests.helpers.desired_states import etcd
 from tests.helpers.machines import printed
-from tests.walk.contents import names_of
+from tests.walk.certificates import CLOCK
+from tests.walk.configuration import GIB
+from tests.walk.contents import Contents
 from tests.walk.etcd import awaits_restore, minor
-from tests.walk.stack import GIB, served_names
 from tests.walk.world import Cluster, Machine, World
 
-CLOCK = 1_800_000_000
 NO_PEER = '{"level":"warn","msg":"prober detected unhealthy status","error":"connection refused"}'
 
 
@@ -27,7 +19,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     has_data = machine.data and not machine.is_unlinked
     had_data = restore.saved is not None and restore.saved.data is not None
     missing = [f"/opt/etcd/{store}" for store in stores if store not in machine.installed]
-    recent = map(names_of, machine.file_sets) if machine.restarts else ()
+    recent = [one.names for one in machine.file_sets] if machine.restarts else ()
     values = {
         "clock": str(CLOCK),
         "unit": _unit(machine),
@@ -40,15 +32,15 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "installed": "" if machine.installed else "no",
         "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
         "current": _links(machine.current),
-        "settings": names_of(machine.current).settings if machine.current else "",
-        "credentials": names_of(machine.current).credentials if machine.current else "",
+        "settings": machine.current.names.settings if machine.current else "",
+        "credentials": machine.current.names.credentials if machine.current else "",
         "file_sets": "\n".join(f"0 {one.release} {one.settings}" for one in recent),
         "last_good": _links(machine.last_good),
         "running": machine.running.id if machine.running else "",
-        "restart": names_of(machine.running).restart if machine.running else "",
+        "restart": machine.running.names.restart if machine.running else "",
         "identity": machine.identity,
         "initial": machine.initial,
-        "certificate": _server_certificate(served_names(name, machine.current)) if machine.current else "",
+        "certificate": machine.served_files["server"] if machine.current else "",
         "rebuild": machine.rebuild,
         "restarts_due": machine.restarts_due,
         "prepared": restore.prepared,
@@ -82,14 +74,6 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     return printed(values)
 
 
-@cache
-def _server_certificate(names: tuple[str, ...]) -> str:
-    key, now, subject = ed25519.Ed25519PrivateKey.generate(), datetime.fromtimestamp(CLOCK, UTC), x509.Name([])
-    builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, now, now)
-    builder = builder.add_extension(x509.SubjectAlternativeName(map(x509.DNSName, names)), critical=True)
-    return builder.sign(key, None).public_bytes(Encoding.PEM).decode()
-
-
 def has_lost_previous_data(machine: Machine) -> bool:
     previous = machine.restore.saved.data
     return not machine.restore.previous and (machine.data is None or machine.data.cluster != previous.cluster)
@@ -120,8 +104,8 @@ def _unit(machine: Machine) -> str:
     return f"LoadState={load}\nActiveState={active}\nSubState={sub}\nResult={result}\nNRestarts={restarts}"
 
 
-def _links(file_set: FileSet | None) -> str:
-    return f"revisions/{file_set.id}\n../../releases/{names_of(file_set).release}" if file_set else ""
+def _links(file_set: Contents | None) -> str:
+    return f"revisions/{file_set.id}\n../../releases/{file_set.names.release}" if file_set else ""
 
 
 def status_json(cluster: Cluster, name: str, machine: Machine) -> str:
@@ -152,8 +136,8 @@ def members_json(cluster: Cluster) -> str:
         {
             "ID": entry.member,
             "name": name if entry.started else "",
-            "peerURLs": [etcd(name).peer_url],
-            "clientURLs": [etcd(name).client_url] if entry.started else [],
+            "peerURLs": [f"https://{entry.address}:2380"],
+            "clientURLs": [f"https://{entry.address}:2379"] if entry.started else [],
             "isLearner": entry.learner,
         }
         for name, entry in cluster.entries.items()

@@ -5,26 +5,21 @@ import hashlib
 import json
 import re
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
-from functools import cache
-
-from cryptography import x509
-from cryptography.hazmat.primitives import serialization
-from cryptography.hazmat.primitives.asymmetric import ed25519
+from datetime import UTC, datetime
 
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import Fault
 from etcd_cluster.ssh.script import CHANGED, Script
 from etcd_cluster.state.desired import FileSet
 from etcd_cluster.state.rejections import OWN_TEST
-from tests.helpers.desired_states import etcd
 from tests.helpers.world import TEXTS
 from tests.walk import accounts, adoption
 from tests.walk.accounts import DENIED, are_tools_root
-from tests.walk.contents import names_of, with_meanings
-from tests.walk.etcd import answer_of_port, cluster_with, initial_of, names_in, settle
-from tests.walk.observed import CLOCK, has_lost_previous_data, observed
-from tests.walk.stack import NAMES, address
+from tests.walk.certificates import CLOCK
+from tests.walk.configuration import GIB
+from tests.walk.contents import Contents, contents_of
+from tests.walk.etcd import addresses_in, answer_of_port, cluster_with, initial_of, settle
+from tests.walk.observed import has_lost_previous_data, observed
 from tests.walk.world import Data, Entry, Machine, Restore, World
 
 READING = {
@@ -33,6 +28,8 @@ READING = {
     "observe",
     "health",
     "inventory",
+    "preflight",
+    "first_boot",
     "received",
     "inspect",
     "rejected",
@@ -82,14 +79,6 @@ def save_snapshot(world: World, data: Data) -> bytes:
     return content
 
 
-@cache
-def certificate_of(common_name: str) -> bytes:
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
-    key, now = ed25519.Ed25519PrivateKey.generate(), datetime.fromtimestamp(CLOCK, UTC)
-    made = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now + timedelta(days=365)).sign(key, None)
-    return made.public_bytes(serialization.Encoding.PEM)
-
-
 @dataclass
 class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     """One script on one host."""
@@ -135,13 +124,12 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def require_no_data(self) -> None:
         self.check(not (self.machine.data or self.machine.identity), "unexpected_data", CHANGED, path="/opt/etcd")
 
-    def require_file_set(self) -> FileSet:
+    def require_file_set(self) -> Contents:
         file_set = FileSet(**{part: self[part.upper()] for part in FileSet.model_fields})
         missing = {*file_set.directories} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
-        file_set = with_meanings(file_set, self.world.meanings)
         assert self.machine.kept or "-former" not in file_set.credentials, f"{self.name} has no former certificates"
-        return file_set
+        return contents_of(file_set)
 
     def write_firewall(self, *, closed: bool = False) -> None:
         self.machine.files, self.machine.closed = "\n".join(self[text] for text in TEXTS), closed
@@ -170,32 +158,40 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         stores = [f"store /opt/etcd/{store}\n" for store in sorted(machine.installed)]
         return "".join([*(f"{word} {value}\n" for word, value in facts.items() if value), *stores])
 
+    def _preflight(self) -> str:
+        """Return the facts of a host that passes every check."""
+        machine = self.machine
+        facts = {
+            **{"os": "Debian GNU/Linux 12", "systemd": 252, "architecture": "x86_64", "hostname": self.name},
+            **{"memory": 64 * 1024**2, "address": self.world.address(self.name), "write": 0.001},
+            "disk": f"{500 * GIB} ext4 {DATA}",
+            "mark": "identity.json" * bool(machine.identity),
+            "ours": "1" * bool(machine.running),
+        }
+        return "".join(f"{word} {value}\n" for word, value in facts.items() if value)
+
     def _health(self) -> str:
-        asked = next((name for name in NAMES if etcd(name).client_url == self["ENDPOINT"]), self.name)
+        asked = next(iter(addresses_in(self["ENDPOINT"])), self.name)
         cluster = self.world.cluster_of(asked)
         if cluster is None or asked not in cluster.joined or not self.machine.current:
             return ""
-        started = [name for name, entry in cluster.entries.items() if entry.started]
+        started = {name: f"https://{entry.address}:2379" for name, entry in cluster.entries.items() if entry.started}
         healthy = {*cluster.joined} & {*cluster.voters}
-        return json.dumps([{"endpoint": etcd(name).client_url, "health": name in healthy} for name in started])
+        return json.dumps([{"endpoint": url, "health": name in healthy} for name, url in started.items()])
 
     def _try_peer_ports(self) -> str:
-        names = {address(name): name for name in NAMES}
-        answers = {one: answer_of_port(self.world, self.name, names[one]) for one in self["ADDRESSES"].split()}
+        answers = {one: answer_of_port(self.world, self.name, one) for one in self["ADDRESSES"].split()}
         return "".join(f"{answer} {one}\n" for one, answer in answers.items())
 
     def _last_good(self) -> str:
         if self.machine.last_good is None:
             return ""
-        member = etcd(self.name)
-        tools = certificate_of("root" if "-root" in self.machine.last_good.credentials else f"{self.name}-tools")
-        quota = int(self.machine.last_good.settings.rpartition("-")[2]) << 30
-        configuration = f"{member.peer_url} {member.client_url}\nquota-backend-bytes: {quota}\n"
-        files = {"configuration": configuration.encode(), "certificates": tools}
-        values = names_of(self.machine.last_good).model_dump() | {
-            key: base64.b64encode(files[key]).decode() for key in files
-        }
-        return "".join(f"{key} {value}\n" for key, value in values.items())
+        last_good, address = self.machine.last_good, self.world.address(self.name)
+        quota = int(last_good.settings.rpartition("-")[2]) * GIB
+        configuration = f"https://{address}:2380 https://{address}:2379\nquota-backend-bytes: {quota}\n"
+        files = {"configuration": configuration, "certificates": last_good.files["tools"]}
+        encoded = {key: base64.b64encode(text.encode()).decode() for key, text in files.items()}
+        return "".join(f"{key} {value}\n" for key, value in (last_good.names.model_dump() | encoded).items())
 
     def _rejected(self) -> str:
         """The journal has only the handshake that the phase `check` lets fail."""
@@ -210,7 +206,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _nothing(self) -> None:
         """The model has no connections, no single keys, and no v2 data."""
 
-    _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
+    _first_boot = _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
     _check_v2store = _find_keys = _is_busy = _try_links = _watch_sources = _logs = _clock = _nothing
 
     def _keys(self) -> None:
@@ -328,14 +324,14 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         cluster = self.world.cluster_of(self.name)
         names = {f"{entry.member:x}": name for name, entry in cluster.entries.items()}
         match self["ARGUMENTS"].split():
-            case ["member", "add", name, *_]:
-                self._add(name)
+            case ["member", "add", *_]:
+                self._add(*addresses_in(self["ARGUMENTS"]).popitem())
             case ["member", "remove", member]:
                 rest = {*cluster.voters} - {names[member]}
                 self.require(2 * len(rest & {*cluster.joined}) > len(rest), "etcdserver: unhealthy cluster", 1)
                 del cluster.entries[names[member]]
             case ["member", "promote", member]:
-                asks_leader = cluster.leader == self.name or self["ENDPOINT"] == etcd(cluster.leader).client_url
+                asks_leader = cluster.leader == self.name or cluster.leader in addresses_in(self["ENDPOINT"])
                 self.require(asks_leader or not self.machine.data.users.is_enabled, "context deadline exceeded", 1)
                 self.require(names[member] in cluster.joined, "can only promote a learner in sync with leader", 1)
                 cluster.entries[names[member]].learner = False
@@ -357,14 +353,14 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _cancel_unreported_downgrade(self) -> None:
         self.world.cluster_of(self.name).downgrade = 0
 
-    def _add(self, name: str) -> None:
+    def _add(self, name: str, address: str) -> None:
         """etcd adds a learner only if the larger cluster has quorum without it."""
         cluster = self.world.cluster_of(self.name)
         size = len(cluster.voters)
         self.require(name not in cluster.entries, "etcdserver: Peer URLs already exists", 1)
         self.require(size == len(cluster.entries), "etcdserver: too many learner members in cluster", 1)
         self.require(size == 1 or 2 * len(cluster.joined) > size + 1, "etcdserver: unhealthy cluster", 1)
-        cluster.entries[name] = Entry(self.world.count(), learner=True)
+        cluster.entries[name] = Entry(self.world.count(), address, learner=True)
 
     def _try_client(self) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded")
@@ -399,7 +395,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.check(restore.snapshot == self["SHA256"], "other_snapshot", path="/opt/etcd/restore/etcd.db")
         self.check(not self.machine.full, "no_space_for_restore", needed=str(128 << 20), path=DATA, free="0")
         snapshot = self.world.snapshots[restore.snapshot]
-        cluster = cluster_with(self.world, token, names_in(self["MEMBERS"]), snapshot.minor)
+        cluster = cluster_with(self.world, token, addresses_in(self["MEMBERS"]), snapshot.minor)
         entry = cluster.entries[self.name]
         entry.started = True
         users = snapshot.users if self["AUTH_SWITCH"] == "0" else replace(snapshot.users, is_enabled=False)

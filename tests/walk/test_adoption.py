@@ -18,7 +18,7 @@ from tests.walk.histories import (
     lose_host,
     remove_m1,
 )
-from tests.walk.stack import Stack
+from tests.walk.program.state import Stack
 from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 

@@ -31,9 +31,10 @@ def test_a_printed_plan_does_not_excuse_a_run_that_says_that_nothing_was_changed
 
 def test_renewed_certificates_reach_every_member_without_a_restart() -> None:
     world = cluster()
-    previous = world.machines["m1"].current
+    before = world.copy()
     events.certificates_of_members_are_renewed(world, Random(0))  # noqa: S311
     assert command(world, *UP).code == 0
-    for machine in map(world.machines.get, world.configuration.names):
+    for name in world.configuration.names:
+        machine, previous = world.machines[name], before.machines[name].current
         assert machine.current.credentials != previous.credentials
         assert machine.running == previous

@@ -4,6 +4,7 @@ import pytest
 
 from etcd_cluster.advice.actions import SetKey
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import CLIENT_HOSTS, NAMES, Configuration, Declared, host_key
 from tests.walk.etcd import settle
 from tests.walk.events import lose_state
 from tests.walk.histories import (
@@ -16,7 +17,6 @@ from tests.walk.histories import (
     lose_host,
     rebuild_m1,
 )
-from tests.walk.stack import CLIENT_HOSTS, NAMES, Configuration, Declared, host_key
 from tests.walk.world import Machine, World
 
 BOTH_UPS = pytest.mark.parametrize("up", [UP, (*UP, "--skip-preview")])

@@ -1,6 +1,7 @@
 """Histories with several faults at once, in which advice easily leads in a circle."""
 
 from tests.walk.commands import UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle
 from tests.walk.histories import (
     add_m4,
@@ -13,7 +14,6 @@ from tests.walk.histories import (
     reinstall_and_write_key,
     remove_m1,
 )
-from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.world import Machine, World
 
 
@@ -53,7 +53,7 @@ def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_a
     settle(world)
     configure(world, settings="refused")
     command(world, *UP, "--skip-preview")
-    configure(world, version="3.5.35", downgrade="3.5")
+    configure(world, version="3.5.40", downgrade="3.5")
     assert_leads_out(world)
 
 

@@ -8,11 +8,10 @@ from tests.helpers.wrapping import one_line
 from tests.walk.client_histories import ALL, up, with_clients
 from tests.walk.client_hosts import ClientShell, endpoints, kubeadm_config, members_in, working, write_kubeadm_config
 from tests.walk.commands import UP, command
+from tests.walk.configuration import CLIENT_HOSTS, Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import add_m4, cluster, configure, lose_host, rebuild_m1
 from tests.walk.script_faults import intercept, once_before, stops
-from tests.walk.stack import CLIENT_HOSTS
-from tests.walk.vm_state import Hardware
 
 
 def test_an_api_server_does_not_get_files_that_no_member_accepts_from_its_host(monkeypatch) -> None:
@@ -161,7 +160,7 @@ def test_a_client_without_its_endpoints_is_not_reloaded_for_a_renewal_while_a_me
 
     command(world, *UP)
 
-    assert world.nodes["cp1"].files["client.crt"] == "1g1 2 apiserver"
+    assert world.nodes["cp1"].certificate == "1g1 2 apiserver"
     assert (world.nodes["db1"], working(world)) == (before.nodes["db1"], ALL)
 
 

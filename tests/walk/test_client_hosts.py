@@ -7,9 +7,11 @@ from collections.abc import Callable
 import pytest
 
 from tests.helpers.bounds import KILL_STEP, walk_seeds
+from tests.walk.certificates import authorities_in
 from tests.walk.client_histories import ALL, processes, status_of, steps, up, with_clients
 from tests.walk.client_hosts import MANIFEST, endpoints, kubeadm_config, members_in, url, working, write_kubeadm_config
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import CLIENT_HOSTS, Configuration, Declared
 from tests.walk.etcd import settle
 from tests.walk.events import CLIENT_EVENTS, EVENTS, lose_state
 from tests.walk.histories import (
@@ -20,11 +22,12 @@ from tests.walk.histories import (
     delete_data,
     killed_when,
     lose_host,
+    previewed,
     rebuild_m1,
     reinstall_and_write_key,
     remove_m1,
 )
-from tests.walk.stack import CLIENT_HOSTS, Configuration, Declared, pem_names, pems
+from tests.walk.program.company import root_certificate
 from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
@@ -62,7 +65,7 @@ def test_a_rotation_restarts_each_api_server_twice() -> None:
         up(world)
         assert (world.stack.completed.phase, working(world)) == (phase, ALL)
     assert processes(world)[:2] == [3, 3]
-    assert {tuple(pem_names(node.loaded[0])) for node in world.nodes.values()} == {("1g2",)}
+    assert {authorities_in(node.loaded[0]) for node in world.nodes.values()} == {("1g2",)}
 
 
 def test_a_new_member_reaches_clients_after_it_votes_and_a_removed_one_leaves_them_before_it_stops() -> None:
@@ -124,7 +127,7 @@ def test_the_last_ready_api_server_gets_a_renewal_but_no_restart() -> None:
     configure(world, leaf=2)
     progress = up(world)
     assert "apiserver on cp1: it needs a restart for its CAs, name or endpoints, but it is the last" in progress
-    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2 apiserver")
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].certificate) == (1, "1g1 2 apiserver")
     assert_leads_out(world)
 
 
@@ -194,13 +197,13 @@ def test_clients_get_a_renewal_while_the_host_of_a_member_is_away() -> None:
     lose_host(world, "m3")
     configure(world, leaf=2)
     assert command(world, *UP).code == 0
-    assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2 apiserver", "1g1 2 db"}
+    assert {node.certificate for node in world.nodes.values()} == {"1g1 2 apiserver", "1g1 2 db"}
 
 
 def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_named() -> None:
     world = World(Configuration((Declared("m1"),), clients=("cp1",)))
     node = world.nodes["cp1"]
-    node.files, node.manifest = {"ca.crt": pems(["9g1"])}, MANIFEST.format(url("m1"))
+    node.files, node.manifest = {"ca.crt": root_certificate()}, MANIFEST.format(url("m1"))
     for other in ("", "abc"):
         configure(world, switch_to=other)
         progress = up(world)
@@ -233,7 +236,7 @@ def test_after_an_adoption_the_clients_follow_through_all_phases() -> None:
     for phase in ("trust", "check", "sign", "done"):
         up(world)
         assert (world.stack.completed.phase, working(world)) == (phase, ALL)
-    assert {tuple(pem_names(node.loaded[0])) for node in world.nodes.values()} == {("2g1",)}
+    assert {authorities_in(node.loaded[0]) for node in world.nodes.values()} == {("2g1",)}
 
 
 def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member() -> None:
@@ -419,19 +422,16 @@ def test_the_config_map_follows_also_if_the_last_api_server_cannot_restart() -> 
     assert members_in(world, kubeadm_config(world)) == ("m2", "m3")
 
 
-def test_before_an_adoption_no_client_is_said_to_use_another_etcd_and_after_it_etcd_is_external(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_before_an_adoption_no_client_is_said_to_use_another_etcd_and_after_it_etcd_is_external() -> None:
     world = with_clients()
-    warned: list[str] = []
-    monkeypatch.setattr("pulumi.log.warn", warned.append)
     write_kubeadm_config(world, "etcd:\n  local: {}\n")
     cluster_id = world.stack.cluster_id
     lose_state(world)
     assert command(world, *UP).code == 3
+    warned = previewed(world)
     configure(world, adopt=cluster_id)
-    up(world)
-    assert "another etcd" not in str(warned)
+    warned += previewed(world) + up(world)
+    assert "another etcd" not in warned
     assert "local" not in kubeadm_config(world)
     assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m3")
 
@@ -483,7 +483,7 @@ def test_a_node_with_a_copy_of_its_manifest_gets_a_renewal_but_no_other_flags() 
     add_m4(world)
     configure(world, leaf=2)
     assert "kube-apiserver.yaml.bak" in up(world)
-    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2 apiserver")
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].certificate) == (1, "1g1 2 apiserver")
     assert_leads_out(world)
 
 

@@ -2,7 +2,10 @@
 
 import pytest
 
+from etcd_cluster.advice.actions import UP as UP_ACTION
+from etcd_cluster.advice.actions import RaiseKey
 from tests.walk.commands import STATUS, UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle, write
 from tests.walk.histories import (
     add_m4,
@@ -18,7 +21,7 @@ from tests.walk.histories import (
     reinstall_and_write_key,
     remove_m1,
 )
-from tests.walk.stack import NAMES, Configuration, Declared, Stack
+from tests.walk.program.state import Stack
 from tests.walk.world import Machine, World
 
 
@@ -75,7 +78,7 @@ def test_a_new_member_that_does_not_start_with_the_settings_has_a_fix() -> None:
 
 
 def test_a_restore_does_not_start_members_with_a_release_that_is_two_minor_versions_away() -> None:
-    world = cluster(version="3.5.35")
+    world = cluster(version="3.5.40")
     configure(world, version="3.7.3")
     for name in ("m2", "m3"):
         world.machines[name] = Machine()
@@ -127,7 +130,7 @@ def test_a_new_stack_can_replace_a_host_that_was_lost_with_the_state() -> None:
 
 def test_hosts_of_another_stack_are_named_before_their_release() -> None:
     world = cluster()
-    configure(world, version="3.5.35")
+    configure(world, version="3.5.40")
     world.stack, world.previous = Stack(2), None
     assert "another stack" in command(world, *UP).message
 
@@ -242,9 +245,9 @@ def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() ->
     configure(world, generation=2)
     failed = command(world.copy(), *UP)
     assert "rolled back" in failed.message
-    assert (
-        str(failed.fix[0])
-        == "In the project directory, run:\n  pulumi config set --path etcd-cluster:settings.quota 3GiB --stack s &&\n"
+    assert failed.fix[0].actions == (RaiseKey(key=("settings", "quota"), value="3GiB"), UP_ACTION)
+    assert failed.message.count(
+        "In the project directory, run:\n  pulumi config set --path etcd-cluster:settings.quota 3GiB --stack s &&\n"
         "  pulumi up --stack s"
     )
     assert_leads_out(world)

@@ -1,10 +1,13 @@
 """Histories that begin with an interrupted bootstrap, and in which the advice once led nowhere."""
 
 from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 
+from etcd_cluster.state.recorded import COMPONENT
 from tests.walk.commands import UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared, Hardware
 from tests.walk.etcd import settle, write
 from tests.walk.histories import (
     add_m4,
@@ -19,10 +22,8 @@ from tests.walk.histories import (
     lose_host,
     remove_m1,
 )
+from tests.walk.new_worlds import new_world
 from tests.walk.script_faults import without_writes
-from tests.walk.stack import NAMES, Configuration, Declared
-from tests.walk.vm_engine import new_world
-from tests.walk.vm_state import Hardware
 from tests.walk.world import Machine, World
 
 
@@ -54,11 +55,11 @@ def test_the_release_of_the_bootstrap_is_the_previous_one_although_no_run_has_su
     assert_leads_out(world)
 
 
-@pytest.mark.parametrize("version", ["3.5.35", "3.7.3"])
+@pytest.mark.parametrize("version", ["3.5.40", "3.7.3"])
 def test_data_of_an_unfinished_bootstrap_are_not_started_with_another_minor_version(version: str) -> None:
     world = killed_when(lambda later: later.serving, new_stack())
     configure(world, version=version)
-    assert "started with etcd 3.6.16" in command(world, *UP, "--skip-preview").message
+    assert "started with etcd 3.6.20" in command(world, *UP, "--skip-preview").message
     assert_leads_out(world)
 
 
@@ -140,7 +141,8 @@ def test_no_member_is_offered_as_a_source_if_all_data_of_an_unfinished_bootstrap
 
 def test_members_of_another_cluster_than_the_known_one_are_not_recorded() -> None:
     world = unrecorded_cluster()
-    world.stack.last_cluster_id = "abc123"
+    stack, known = world.stack.pulumi, {"outputs": {"name": "c", "cluster_id": "abc123"}}
+    stack.resources = tuple(replace(one, **known) if one.type == COMPONENT else one for one in stack.resources)
     before = without_writes(world)
 
     refused = command(world, *UP, "--skip-preview")

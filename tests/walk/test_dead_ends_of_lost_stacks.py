@@ -3,11 +3,11 @@
 import pytest
 
 from tests.walk.commands import STATUS, UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle, write
 from tests.walk.events import lose_state
 from tests.walk.histories import assert_leads_out, boot_with_disk, cluster, configure, killed_when, lose_host
 from tests.walk.scripts import back_up
-from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.world import Machine, World
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.walk.commands import UP, command
+from tests.walk.configuration import Declared
 from tests.walk.etcd import settle
 from tests.walk.histories import (
     add_m4,
@@ -19,7 +20,6 @@ from tests.walk.histories import (
     reinstall_and_write_key,
     remove_m1,
 )
-from tests.walk.stack import Declared
 from tests.walk.world import Machine, World
 
 
@@ -168,13 +168,13 @@ def test_a_lost_new_member_does_not_hide_that_the_cluster_has_no_quorum() -> Non
 
 
 def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> None:
-    world = cluster(version="3.5.35")
-    configure(world, version="3.6.16", pause_after=1)
+    world = cluster(version="3.5.40")
+    configure(world, version="3.6.20", pause_after=1)
     assert command(world, *UP).code == 0
-    [upgraded] = [name for name in world.serving if world.machines[name].current.version == "3.6.16"]
+    [upgraded] = [name for name in world.serving if world.machines[name].current.version == "3.6.20"]
     reinstall_and_write_key(world, upgraded)
     settle(world)
-    assert 'release.version was "3.5.35"' in command(world.copy(), *UP).message
+    assert 'release.version was "3.5.40"' in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 

@@ -5,6 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.walk.commands import STATUS, UP, command
+from tests.walk.configuration import Declared
 from tests.walk.etcd import settle
 from tests.walk.histories import (
     add_m4,
@@ -18,7 +19,6 @@ from tests.walk.histories import (
     lose_host,
     reinstall_and_write_key,
 )
-from tests.walk.stack import Declared
 from tests.walk.world import Machine, World
 
 RESTORE = ("restore", "--yes", "--from", "latest")
@@ -166,7 +166,7 @@ def test_a_restore_that_can_neither_be_finished_nor_be_given_up_continues_with_t
 def test_a_release_that_cannot_read_the_snapshot_is_corrected_without_quorum() -> None:
     world = cluster_with_backup(1)
     reinstall_and_write_key(world, "m1")
-    configure(world, version="3.5.35")
+    configure(world, version="3.5.40")
     assert_leads_out(world)
 
 

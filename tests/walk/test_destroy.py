@@ -4,18 +4,23 @@ from collections.abc import Callable
 
 import pytest
 
-from etcd_cluster.advice.errors import OperationError, UnreachableError
-from etcd_cluster.stack import export
-from etcd_cluster.state.recorded import VACATE
+from etcd_cluster.advice.errors import UnreachableError
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import Declared, Hardware
 from tests.walk.etcd import settle
-from tests.walk.histories import assert_leads_out, cluster, configure, damage_data, delete_data, killed_when
+from tests.walk.histories import (
+    assert_leads_out,
+    cluster,
+    configure,
+    damage_data,
+    delete_data,
+    guarded_resources,
+    killed_when,
+)
 from tests.walk.hosts import Connections
 from tests.walk.laws import DESTROY
-from tests.walk.stack import Declared
-from tests.walk.vm_state import Hardware
 from tests.walk.world import Machine, World
 
 
@@ -84,7 +89,8 @@ def assert_refused_without_a_change(world: World) -> str:
     before = world.copy()
     outcome = command(world, *DESTROY)
     assert outcome.code == 3, outcome.message
-    assert (world.stack, world.store, world.has_recovery_page) == (before.stack, before.store, False)
+    assert guarded_resources(world) == guarded_resources(before)
+    assert (world.store, world.has_recovery_page) == (before.store, False)
     return outcome.message
 
 
@@ -131,20 +137,9 @@ def test_vms_must_allow_a_login_only_if_the_final_backup_needs_them(how: str, mo
     assert world.store
 
 
-def test_a_destroy_works_if_the_state_can_be_read_only_without_its_secrets(monkeypatch) -> None:
+def test_a_destroy_works_if_the_state_can_be_read_only_without_its_secrets() -> None:
     world = cluster(clients=("db1",), backup=False)
-
-    def export_without_secrets(*_: object, secrets: bool = True, **__: object) -> dict:
-        if secrets:
-            raise OperationError("the passphrase is not set")
-        exported = world.stack.exported()
-        for resource in exported["deployment"]["resources"]:
-            if resource["urn"].endswith(VACATE):
-                resource["inputs"] = {}
-        return exported
-
-    monkeypatch.setattr(export, "export_stack", export_without_secrets)
-
+    world.is_passphrase_typed = True
     done = command(world, *DESTROY)
 
     assert (done.code, world.is_destroyed, world.serving) == (0, True, []), done.message

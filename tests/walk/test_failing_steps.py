@@ -8,11 +8,11 @@ from etcd_cluster.ssh.script import Script
 from tests.helpers.wrapping import one_line
 from tests.walk import hosts, observed
 from tests.walk.commands import UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle
 from tests.walk.histories import add_m4, cluster, configure, delete_data, fill_database, killed_when
 from tests.walk.script_faults import fail, intercept, once_before, stops, typed
 from tests.walk.scripts import Shell
-from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.world import World
 
 ALL = ["m1", "m2", "m3"]
@@ -20,7 +20,7 @@ ALL = ["m1", "m2", "m3"]
 
 def test_no_member_is_upgraded_if_its_data_cannot_be_checked_for_v2_keys(monkeypatch) -> None:
     world = cluster(version="3.5.37")
-    configure(world, version="3.6.16")
+    configure(world, version="3.6.20")
     fail(monkeypatch, "check_v2store", "input/output error", code=66)
     before = stops(world)
 
@@ -199,13 +199,13 @@ def test_an_unfinished_bootstrap_that_has_lost_data_needs_every_host_before_it_i
 
 def test_no_member_restarts_while_the_only_one_that_can_cancel_a_downgrade_is_cut_off(monkeypatch) -> None:
     def not_downgraded(now: World) -> list[str]:
-        return [name for name in now.serving if now.machines[name].running.release != "3.5.35"]
+        return [name for name in now.serving if now.machines[name].running.release != "3.5.40"]
 
     world = cluster()
-    configure(world, version="3.5.35", downgrade="3.5")
+    configure(world, version="3.5.40", downgrade="3.5")
     world = killed_when(lambda now: len(not_downgraded(now)) == 1, world)
     [last], before, observe = not_downgraded(world), stops(world), Shell._observe
-    configure(world, version="3.6.16", downgrade="", settings="other")
+    configure(world, version="3.6.20", downgrade="", settings="other")
 
     def observe_cut_off(shell: Shell) -> str:
         seen = world.copy()

@@ -4,12 +4,12 @@ import pytest
 
 from tests.walk.administrator import lead_out
 from tests.walk.commands import UP, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle
 from tests.walk.events import lose_state, write_successor
 from tests.walk.histories import assert_leads_out, cluster, killed_when
 from tests.walk.laws import DESTROY
-from tests.walk.stack import NAMES, Configuration, Declared
-from tests.walk.walk import new_world
+from tests.walk.new_worlds import new_world
 from tests.walk.world import LOGIN_FAULTS, READ_ONLY, Machine
 
 SLOW = LOGIN_FAULTS[-1]
@@ -57,7 +57,7 @@ def test_no_voter_is_uninstalled_if_its_host_is_replaced_after_an_interrupted_de
 def test_a_destroy_that_has_deleted_the_cas_of_an_unfinished_stack_can_be_finished() -> None:
     world = new_world(Configuration(tuple(map(Declared, NAMES[:3])), backup=False))
     world = killed_when(lambda one: all(one.machines[name].identity for name in NAMES[:3]), world)
-    world = killed_when(lambda one: one.stack.lost_authorities, world, DESTROY)
+    world = killed_when(lambda one: not one.stack.has_authorities, world, DESTROY)
     world.machines["m2"] = Machine(key=world.machines["m2"].key)
     settle(world)
 

@@ -33,7 +33,10 @@ def test_a_restore_uses_the_configured_files_if_they_take_back_the_change_that_c
     world = with_fragile_settings()
     crash(world, ALL)
     configure(world, settings="plain")
-    world = killed_when(lambda now: all("plain" in one.membership.stdin for one in now.stack.members.values()), world)
+    fragile = world.machines["m1"].current.names.settings
+    world = killed_when(
+        lambda now: all(fragile not in one.membership.stdin for one in now.stack.members.values()), world
+    )
     assert not world.serving
 
     assert command(world, *RESTORE).code == 0

@@ -14,7 +14,7 @@ from tests.walk.commands import UP, command
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, configure, killed_when, lose_host
 from tests.walk.hosts import Connections
-from tests.walk.stack import Stack
+from tests.walk.program.state import Stack
 from tests.walk.world import World
 
 RESTORE, ADOPTION, DESTROY = Unfinished

@@ -4,7 +4,7 @@ from tests.walk.commands import STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.events import bring_back
 from tests.walk.histories import assert_leads_out, cluster, configure, fill_database, killed_when
-from tests.walk.world import World
+from tests.walk.world import Shift, World
 
 
 def without_m3(world: World) -> World:
@@ -71,9 +71,11 @@ def test_no_phase_of_a_rotation_ends() -> None:
         assert (command(without_m3(world), *UP).code, world.stack.completed.phase) == (0, before)
         up_with_m3(world)
         assert world.stack.completed.phase == after
-    previous = world.machines["m1"].last_good
-    world = killed_when(lambda later: all(later.machines[name].last_good != previous for name in later.serving), world)
-    assert "cannot finish without m3" in command(without_m3(world), *UP).message
+    previous = {name: machine.last_good for name, machine in world.machines.items()}
+    world = killed_when(lambda now: all(now.machines[name].last_good != previous[name] for name in now.serving), world)
+    assert (command(without_m3(world.copy()), *UP).code, world.stack.completed.phase) == (3, "check")
+    world.shifts = (Shift(0, "m3", "closes connections"),)  # after the program has chosen the phase
+    assert "cannot finish without m3" in command(world, *UP).message
     assert_leads_out(world)
 
 

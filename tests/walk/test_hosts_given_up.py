@@ -2,23 +2,22 @@
 
 import pytest
 
-from etcd_cluster.apply.members import departures
 from etcd_cluster.hypervisors import live
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.state.adoption.former_etcd import adopted_token
 from tests.helpers.wrapping import one_line
-from tests.walk import hosts, stack
+from tests.walk import hosts
 from tests.walk.commands import UP, command
+from tests.walk.configuration import Declared, Hardware, host_key
 from tests.walk.etcd import settle
 from tests.walk.events import write_successor
-from tests.walk.histories import add_m4, cluster, configure, rebuild_m1, remove_m1
-from tests.walk.hosts import Connections, Run
+from tests.walk.histories import add_m4, cluster, configure, guarded_resources, rebuild_m1, remove_m1
 from tests.walk.laws import DESTROY
-from tests.walk.live_vms import live_vm
+from tests.walk.program import stack_file
+from tests.walk.program.state import Stack
 from tests.walk.script_faults import fail, intercept, stops, without_writes
 from tests.walk.scripts import token_of
-from tests.walk.stack import Configuration, Declared, Stack
-from tests.walk.vm_state import Hardware
+from tests.walk.vms import domain_of
 from tests.walk.world import READ_ONLY, Machine, World
 
 ALL = ["m1", "m2", "m3"]
@@ -93,9 +92,8 @@ def test_a_member_does_not_join_while_only_unreachable_hosts_can_have_the_cluste
 
 def test_a_member_does_not_move_to_a_host_that_has_the_key_of_another_member(monkeypatch) -> None:
     world = cluster()
-    host_key = stack.host_key
-    monkeypatch.setattr(stack, "host_key", lambda name, key: host_key("m3", 1) if key == 7 else host_key(name, key))
-    world.configuration = world.configuration.with_member(Declared("m2", key=7))
+    monkeypatch.setattr(stack_file, "host_key", lambda name, key: host_key(*(("m3", 1) if key == 7 else (name, key))))
+    world.configuration = world.configuration.with_member(Declared("m2", key=7)).without("m3")  # or it is invalid
     before = world.copy()
 
     refused = command(world, *UP, "--skip-preview")
@@ -104,21 +102,14 @@ def test_a_member_does_not_move_to_a_host_that_has_the_key_of_another_member(mon
     assert "the SSH settings of m2 lead to the host of m3" in refused.message
 
 
-def test_a_member_does_not_leave_for_a_host_that_belongs_to_another_stack(monkeypatch) -> None:
+def test_a_member_does_not_leave_for_a_host_that_belongs_to_another_stack() -> None:
     world = cluster()
     other = World(world.configuration, Stack(9), counted=100)
     assert command(other, *UP).code == 0
-    foreign = other.machines["m2"]
     write_successor(world, "m2")
-    foreign.key = world.successors["m2"]
-    connect = departures.Connections
-
-    def connect_by_key(targets, *more: object, **options: object):
-        """The previous and the new host of m2 have different keys."""
-        is_successor = any(one.host.host_key == stack.host_key("m2", foreign.key) for one in targets)
-        return Connections(Run(other), targets) if is_successor else connect(targets, *more, **options)
-
-    monkeypatch.setattr(departures, "Connections", connect_by_key)
+    foreign, place = other.machines["m2"], world.successors["m2"]
+    foreign.key, world.spares[place] = world.spares[place].key, foreign
+    world.clusters |= other.clusters
     before = world.copy()
 
     refused = command(world, *UP, "--skip-preview")
@@ -136,20 +127,18 @@ def test_the_only_member_is_stopped_for_a_resize_although_nobody_can_take_over_i
     assert (world.stack.vms["m1"].domain != domain, world.machines["m1"].data.member) == (True, member)
 
 
-@pytest.mark.parametrize("file", ["/pool/c-m1-data", "/pool/overlay"])
-def test_a_vm_is_replaced_only_if_it_writes_to_its_own_volume(file: str, monkeypatch) -> None:
-    async def read_vms(_: object) -> dict[str, live.LiveVm]:
-        return {"m1": live_vm("m1", "running", file)}
-
+@pytest.mark.parametrize("has_overlay", [False, True])
+def test_a_vm_is_replaced_only_if_it_writes_to_its_own_volume(has_overlay: bool) -> None:
     world = cluster(vms=Hardware())
-    before = stops(world)
+    before, hypervisor = stops(world), world.hypervisors[world.uris["m1"]]
     configure(world, vms=Hardware(memory=2))
-    monkeypatch.setattr(live, "read_vms", read_vms)
+    if has_overlay:
+        hypervisor.take_snapshot(domain_of("m1", hypervisor).name, "overlay")
 
     outcome = command(world, *UP)
 
     is_refused = "A new VM would start from the original volumes, and lose these writes" in one_line(outcome.message)
-    assert (is_refused, stops(world) == before, outcome.code == 3) == (file == "/pool/overlay",) * 3
+    assert (is_refused, stops(world) == before, outcome.code == 3) == (has_overlay,) * 3
 
 
 def test_a_host_on_which_the_uninstallation_fails_is_given_up_with_a_warning(monkeypatch) -> None:
@@ -184,7 +173,7 @@ def test_a_destroy_that_needs_a_backup_is_refused_if_no_reachable_host_makes_bac
 
     refused = command(world, *DESTROY)
 
-    assert (refused.code, world.stack, world.serving) == (3, before.stack, ALL)
+    assert (refused.code, guarded_resources(world), world.serving) == (3, guarded_resources(before), ALL)
     assert "because no reachable host makes backups" in one_line(refused.message)
 
 
@@ -201,23 +190,17 @@ def test_a_host_that_has_only_a_new_ssh_host_key_keeps_its_member() -> None:
 
 
 def test_a_member_moves_to_an_empty_clone_that_has_the_host_key_of_another_member(monkeypatch) -> None:
-    world, empty = cluster(), World(Configuration((Declared("m2"),)))
+    world = cluster()
     write_successor(world, "m2")
-    clone = empty.machines["m2"].key = world.successors["m2"]
-    host_key, connect = stack.host_key, departures.Connections
-    shared = host_key("m3", 1)
-
-    def connect_by_key(targets, *more: object, **options: object):
-        is_clone = [(one.name, one.host.host_key) for one in targets] == [("m2", shared)]
-        return Connections(Run(empty), targets) if is_clone else connect(targets, *more, **options)
-
-    for module in (stack, hosts):
+    clone, shared = world.configuration.member("m2").key, host_key("m3", 1)
+    add_m4(world)
+    world.configuration = world.configuration.without("m3")  # two configured members cannot have the same key
+    for module in (stack_file, hosts):
         monkeypatch.setattr(module, "host_key", lambda name, key: shared if key == clone else host_key(name, key))
-    monkeypatch.setattr(departures, "Connections", connect_by_key)
 
     done = command(world, *UP)
 
-    assert (done.code, world.serving, world.machines["m2"].key) == (0, ALL, clone), done.message
+    assert (done.code, world.serving, world.machines["m2"].key) == (0, ["m1", "m2", "m4"], clone), done.message
 
 
 def test_the_user_learns_that_etcd_stays_on_a_host_that_has_another_member_now(monkeypatch) -> None:

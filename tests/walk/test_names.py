@@ -5,11 +5,11 @@ from collections.abc import Callable
 import pytest
 
 from tests.helpers.bounds import KILL_STEP
-from tests.walk import stack
 from tests.walk.client_hosts import working
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import CLIENT_HOSTS
 from tests.walk.histories import add_m4, cluster, configure, delete_data, lose_host, rebuild_m1, remove_m1
-from tests.walk.stack import CLIENT_HOSTS
+from tests.walk.program import stack_file
 from tests.walk.world import World
 
 ALL = list(CLIENT_HOSTS)
@@ -119,12 +119,11 @@ def test_the_only_member_of_an_unreachable_client_cannot_leave() -> None:
 
 
 def test_clients_use_the_address_of_a_successor_until_its_name_leads_there(monkeypatch: pytest.MonkeyPatch) -> None:
-    def name(member: str) -> str:
-        return f"{member.replace('m4', 'm1')}.a"
+    def with_name_of_m1(member, *more: object, keys=stack_file._member) -> dict:
+        return keys(member, *more) | {"endpoint_name": f"{member.name.replace('m4', 'm1')}.a"}
 
     world = by_name()
-    monkeypatch.setattr(stack, "_names", lambda one, _: {"names": [name(one.name)], "endpoint_name": name(one.name)})
-    monkeypatch.setattr("tests.walk.observed.served_names", lambda member, _: (name(member),))
+    monkeypatch.setattr(stack_file, "_member", with_name_of_m1)
     monkeypatch.setattr("tests.walk.client_hosts.ClientShell._names", lambda _: "m1.a closed 192.0.2.1")
     add_m4(world)
     remove_m1(world)

@@ -6,9 +6,9 @@ from etcd_cluster.advice.actions import RemoveKey
 from tests.helpers.wrapping import one_line
 from tests.walk import histories
 from tests.walk.commands import UP, command
+from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, configure
-from tests.walk.vm_state import Hardware
 from tests.walk.world import World
 
 
@@ -71,13 +71,13 @@ def test_a_revocation_reaches_all_members_and_says_so() -> None:
 
 def test_a_lost_host_is_replaced_without_spreading_the_paused_change() -> None:
     world = cluster()
-    configure(world, version="3.6.15", pause_after=1)
+    configure(world, version="3.6.19", pause_after=1)
     command(world, *UP)
-    waiting = min(name for name in world.serving if world.machines[name].current.release != "3.6.15")
+    waiting = min(name for name in world.serving if world.machines[name].current.release != "3.6.19")
     histories.reinstall_and_write_key(world, waiting)
     settle(world)
     [revert, *_] = command(world, *UP).fix
     assert RemoveKey(key=("pause_after",)) in revert.actions
-    configure(world, version="3.6.16", pause_after=0)
+    configure(world, version="3.6.20", pause_after=0)
     assert command(world, *UP).code == 0
-    assert [world.machines[name].current.release for name in world.serving] == ["3.6.16"] * 3
+    assert [world.machines[name].current.release for name in world.serving] == ["3.6.20"] * 3

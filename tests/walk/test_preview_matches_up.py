@@ -16,16 +16,15 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.plan import steps
 from tests.helpers.sources import parse_file
-from tests.walk import histories
+from tests.walk import edges, histories
 from tests.walk.commands import UP, command
-from tests.walk.engine import Up
+from tests.walk.configuration import CLIENT_HOSTS, Declared, Hardware
 from tests.walk.etcd import settle
 from tests.walk.events import lose_state
 from tests.walk.histories import cluster, configure
 from tests.walk.hosts import Run
 from tests.walk.laws import BrokenLawError
-from tests.walk.stack import CLIENT_HOSTS, Declared
-from tests.walk.vm_state import Hardware
+from tests.walk.program.runs import run_pulumi
 from tests.walk.world import Machine, World
 
 PLAN = Path(steps.__file__).parent
@@ -49,7 +48,7 @@ def clone_m1_as_m4(world: World) -> None:
 def host_of_other_stack(world: World) -> None:
     m1 = world.machines["m1"]
     world.machines["m4"] = Machine(
-        identity=m1.identity.replace("stack1", "stack9").replace('"cluster_id": "', '"cluster_id": "9')
+        identity=m1.identity.replace(world.stack.prefix, "c-other").replace('"cluster_id": "', '"cluster_id": "9')
     )
 
 
@@ -78,7 +77,7 @@ FASTER = edit(settings="faster")
 VMS = {"vms": Hardware()}
 # By the function that builds the refusal: the first cluster, what happens to it, and the edit.
 CASES: dict[str, tuple[dict, History | None, History]] = {
-    "release_change": ({"version": "3.5.35"}, None, edit(version="3.7.3")),
+    "release_change": ({"version": "3.5.40"}, None, edit(version="3.7.3")),
     "refuse_rebuild_of_only_member": ({"size": 1}, None, histories.rebuild_m1),
     "lasting_alarms": ({}, histories.fill_database, FASTER),
     "refuse_pause_in_alarm": ({}, histories.fill_database, edit(quota=4, pause_after=1)),
@@ -135,7 +134,13 @@ ONLY_IN_PREVIEW = {
     "refuse_blocked_replacements": "EXEMPT: it only guesses from values that a preview does not know",
 }
 # These refuse in `pulumi up` at least what they refuse in a preview.
-NOT_IN_EVERY_PREVIEW = {"check", "refuse_like_preview", "refuse_unfit_hypervisors", "request_first_signatures"}
+NOT_IN_EVERY_PREVIEW = {
+    "_require_known_cluster",
+    "check",
+    "refuse_like_preview",
+    "refuse_unfit_hypervisors",
+    "request_first_signatures",
+}
 
 
 def functions_in(folder: Path):
@@ -146,6 +151,19 @@ def functions_in(folder: Path):
                     ast.unparse(call.func).split(".")[-1] for call in ast.walk(node) if isinstance(call, ast.Call)
                 }
                 yield file, node.name, called
+
+
+def checked_cluster(**keys: object) -> World:
+    world = cluster(**keys)
+    world.checks_previews = True
+    return world
+
+
+def planned_operations(world: World) -> set[str]:
+    """Return what a preview plans for commands and VMs."""
+    edges.runs[:] = [Run(world)]
+    steps = run_pulumi(edges.runs[-1], ("up",), is_preview=True).steps
+    return {str(step) for step in steps if step.name.endswith(("-rollout", "-membership", "-install", "-domain"))}
 
 
 def test_every_kind_of_refusal_has_a_case_or_a_reason() -> None:
@@ -184,7 +202,7 @@ def builders(monkeypatch: pytest.MonkeyPatch) -> set[str]:
 @pytest.mark.parametrize("kind", CASES)
 def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: str, builders: set[str]) -> None:
     keys, fault, change = CASES[kind]
-    world = cluster(**keys)
+    world = checked_cluster(**keys)
     applied = world.configuration
     if fault:
         fault(world)
@@ -200,12 +218,12 @@ def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: s
     assert [(one.installed, one.current) for one in world.machines.values()] == [
         (one.installed, one.current) for one in before.machines.values()
     ]
-    world.configuration = applied
-    assert not Up(Run(world)).changes_resources
+    are_due, world.configuration = world.configuration.renewals, applied  # no edit takes that back
+    assert are_due or planned_operations(world) <= {"update c-rollout"}
 
 
 def test_the_law_fails_if_up_does_not_ask(monkeypatch: pytest.MonkeyPatch) -> None:
-    world = cluster(version="3.5.35")
+    world = checked_cluster(version="3.5.40")
     configure(world, version="3.7.3")
     monkeypatch.setattr(probe, "early_refusal", lambda *_, **__: None)
     with pytest.raises(BrokenLawError, match="law 5: 'up --skip-preview' changes resources"):
@@ -213,7 +231,7 @@ def test_the_law_fails_if_up_does_not_ask(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def adopted_cluster_with_a_repair() -> World:
-    world = cluster()
+    world = checked_cluster()
     cluster_id = world.stack.cluster_id
     lose_state(world)
     configure(world, adopt=cluster_id)

@@ -6,11 +6,10 @@ from etcd_cluster.plan import planner
 from etcd_cluster.plan.accounts import watches
 from tests.walk.accounts import change_users
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import CLIENT_HOSTS, Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, configure, killed_when, lose_host
 from tests.walk.laws import BrokenLawError
-from tests.walk.stack import CLIENT_HOSTS
-from tests.walk.vm_state import Hardware
 from tests.walk.world import Node, World
 
 
@@ -30,7 +29,7 @@ def is_removed(world: World) -> bool:
 
 
 def offboarding(size: int = 3, **keys: object) -> World:
-    world = cluster(size, authentication=True, **keys)
+    world = cluster(size, authentication=True, keeps_gateway=True, **keys)
     settle(world)
     configure(world, other_client="")
     return world

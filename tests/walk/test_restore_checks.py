@@ -12,9 +12,9 @@ from etcd_cluster.workflows.restore import prepare
 from tests.helpers.desired_states import desired
 from tests.walk import observed
 from tests.walk.commands import UP, command
+from tests.walk.configuration import GIB
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, configure, delete_data, fill_database, lose_host
-from tests.walk.stack import GIB
 
 RESTORE = ("restore", "--yes", "--from", "m1")
 LARGER = "etcd-cluster:settings.quota 4GiB"

@@ -233,7 +233,7 @@ def test_a_member_that_was_removed_during_a_restore_gets_the_restored_data_befor
 
 
 def test_an_unfinished_restore_that_keeps_the_users_of_its_snapshot_does_not_ignore_disable_auth() -> None:
-    world = cluster()
+    world = cluster(other_client="")
     for user in ("admin", *(f"{name}-tools" for name in ALL)):
         change_users(world, "m1", f"user add --no-password {user}", f"user grant-role {user} root")
     enable_by_hand(world, "m1")

@@ -8,8 +8,8 @@ import pytest
 from etcd_cluster.state.restores import SnapshotClients
 from etcd_cluster.workflows.restore import prepare
 from tests.helpers.wrapping import one_line
-from tests.walk import stack
 from tests.walk.commands import KILLED, command
+from tests.walk.configuration import CLIENT_HOSTS
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, lose_host
 from tests.walk.hosts import Connections
@@ -18,7 +18,7 @@ from tests.walk.world import World
 RESTORE = ("restore", "--yes", "--from", "m1")
 SKIP = "--skip-patroni-check"
 START = "it can start Patroni. Start it in this order"
-HOST = stack.CLIENT_HOSTS[-1]
+HOST = CLIENT_HOSTS[-1]
 
 
 @dataclass
@@ -33,7 +33,7 @@ class Outside:
 
 @pytest.fixture(autouse=True)
 def outside(monkeypatch: pytest.MonkeyPatch) -> Outside:
-    state, run_in_model, client_hosts = Outside(), Connections.run, stack._client_hosts
+    state, run_in_model = Outside(), Connections.run
 
     async def run(self: Connections, name: str, script, seconds: float | None = None) -> str:
         match script.name:
@@ -49,14 +49,7 @@ def outside(monkeypatch: pytest.MonkeyPatch) -> Outside:
                 return ""
         return await run_in_model(self, name, script, seconds)
 
-    def with_password(*arguments):
-        keys = client_hosts(*arguments)
-        for client in keys.get("declared", ()):
-            client["files"]["password"] = "secret"
-        return keys
-
     monkeypatch.setattr(Connections, "run", run)
-    monkeypatch.setattr(stack, "_client_hosts", with_password)
     monkeypatch.setattr(prepare, "read_snapshot_clients", lambda *_: asyncio.sleep(0, state.snapshot))
     return state
 
@@ -74,11 +67,11 @@ def assert_needs_option(world: World, reason: str, *options: str) -> None:
 @pytest.mark.parametrize(("login", "host"), [(f"db on {HOST}", HOST), ("m2", "m2")])
 def test_a_running_patroni_stops_a_restore(outside: Outside, login: str, host: str) -> None:
     outside.runs_on = login
-    assert_needs_option(cluster(3, clients=(HOST,)), f"Patroni runs on {host}.")
+    assert_needs_option(cluster(3, clients=(HOST,), password="secret"), f"Patroni runs on {host}.")
 
 
 def test_an_unreachable_host_does_not_block_a_restore_for_good() -> None:
-    world = cluster(3, clients=(HOST,))
+    world = cluster(3, clients=(HOST,), password="secret")
     world.nodes[HOST].power = "lost"
     assert_needs_option(world, f"Not checked: the host {HOST} is unreachable")
 
@@ -100,14 +93,14 @@ def test_without_members_and_without_its_hosts_patroni_is_not_taken_for_stopped(
 def test_a_snapshot_that_cannot_be_searched_may_have_keys_of_patroni(outside: Outside) -> None:
     outside.snapshot = SnapshotClients(unread="no grep")
     outside.runs_on = "m1"
-    assert_needs_option(cluster(3, clients=(HOST,)), "Patroni runs on m1.")
+    assert_needs_option(cluster(3, clients=(HOST,), password="secret"), "Patroni runs on m1.")
 
 
 def test_without_keys_of_patroni_clients_are_only_named(outside: Outside) -> None:
     outside.snapshot = SnapshotClients()
     outside.runs_on = "m1"
     outside.connected = "203.0.113.9"
-    done = command(cluster(3, clients=(HOST,)), *RESTORE)
+    done = command(cluster(3, clients=(HOST,), password="secret"), *RESTORE)
     assert (done.code, outside.closed_at_deletions) == (0, [])
     assert f"db on {HOST}: restart it" in done.progress
     assert "the client at 203.0.113.9 (connected): restart it" in done.progress
@@ -117,12 +110,12 @@ def test_without_keys_of_patroni_clients_are_only_named(outside: Outside) -> Non
 @pytest.mark.parametrize("prefixes", [(), ("/registry/",)])
 def test_kubernetes_is_named_only_if_it_may_be_a_client(outside: Outside, prefixes: tuple[str, ...]) -> None:
     outside.snapshot = SnapshotClients(kubernetes=prefixes)
-    done = command(cluster(3, clients=(HOST,)), *RESTORE)
+    done = command(cluster(3, clients=(HOST,), password="secret"), *RESTORE)
     assert ("Kubernetes" in done.progress) == ("Kubernetes" in done.message) == bool(prefixes)
 
 
 def test_new_endpoints_do_not_start_patroni() -> None:
-    world = cluster(3, clients=(HOST,))
+    world = cluster(3, clients=(HOST,), password="secret", authentication=True, other_client="")
     process = world.nodes[HOST].process
     lose_host(world, "m3")
     assert f"'pulumi up' updates the endpoints of db on {HOST}" in command(world, *RESTORE, "--lost", "m3").message

@@ -5,12 +5,12 @@ import pytest
 from etcd_cluster.advice.actions import RevertKeys
 from tests.helpers.wrapping import one_line
 from tests.walk.commands import STATUS, UP, command
+from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle, write
 from tests.walk.histories import assert_leads_out, cluster, configure, killed_when
-from tests.walk.vm_state import Hardware
 from tests.walk.world import World
 
-EDITS = {"settings": {"settings": "fragile"}, "release": {"version": "3.6.15"}}
+EDITS = {"settings": {"settings": "fragile"}, "release": {"version": "3.6.19"}}
 ALL = ("m1", "m2", "m3")
 
 
@@ -34,7 +34,7 @@ def test_one_run_brings_the_same_cluster_back(key: str, crashing: tuple[str, ...
     assert not world.serving
     assert command(world, *STATUS).repairs["m2"][0].actions[0] == RevertKeys(keys=((key,),))
 
-    configure(world, settings="plain", version="3.6.16")
+    configure(world, settings="plain", version="3.6.20")
     assert command(world, *UP).code == 0
     assert (world.serving, world.stack.cluster_id) == ([*ALL], cluster_id)
     assert world.machines["m2"].data.writes >= writes
@@ -55,7 +55,7 @@ def test_a_finished_minor_upgrade_is_not_reverted_but_leads_to_another_patch_rel
     world = crashed_after({"version": "3.7.2"})
     assert "Any release of 3.7 can read the data, but no earlier one" in one_line(command(world, *STATUS).message)
     assert_leads_out(world.copy())
-    configure(world, version="3.6.16")
+    configure(world, version="3.6.20")
     assert command(world, *UP).code == 3
     assert {world.machines[name].current.release for name in ALL} == {"3.7.2"}
 

@@ -11,9 +11,9 @@ from tests.helpers.wrapping import one_line
 from tests.walk.commands import UP, command
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, configure, killed_when
+from tests.walk.program.state import Stack
 from tests.walk.script_faults import fail, intercept, once_before, stops
 from tests.walk.scripts import Shell
-from tests.walk.stack import Stack
 from tests.walk.world import World
 
 ALL = ["m1", "m2", "m3"]

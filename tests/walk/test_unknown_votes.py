@@ -4,17 +4,16 @@ import json
 
 import pytest
 
-from etcd_cluster.hypervisors import live
 from etcd_cluster.state.observed import Entry
 from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import listed
 from tests.helpers.wrapping import one_line
 from tests.walk.commands import STATUS, UP, command, ending
+from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import add_m4, cluster, configure, killed_when
-from tests.walk.live_vms import live_vm
-from tests.walk.vm_state import Hardware
+from tests.walk.vms import domain_of
 from tests.walk.world import World
 
 
@@ -23,37 +22,32 @@ def votes(world: World) -> dict[str, str]:
     return {member["name"]: member["vote"] for member in members}
 
 
-def with_two_silent_vms(state: str, monkeypatch: pytest.MonkeyPatch) -> World:
+def with_two_silent_vms(state: str) -> World:
     """Return a cluster without quorum, in which only libvirt knows the state of m2 and m3."""
-    vms = {name: live_vm(name, state) for name in ("m2", "m3")}
-
-    async def read_vms(_: object) -> dict[str, live.LiveVm]:
-        return vms
-
     world = cluster(vms=Hardware())
-    monkeypatch.setattr(live, "read_recorded_domains", lambda _: {name: vm.recorded for name, vm in vms.items()})
-    monkeypatch.setattr(live, "read_vms", read_vms)
-    for name in vms:
-        world.machines[name].power = "off"
-        world.machines[name].stop()
+    for name in ("m2", "m3"):
+        machine = world.machines[name]
+        machine.power = {"undefined": "lost", "running": "hangs"}.get(state, "off")
+        machine.stop()
+        domain_of(name, world.hypervisors[world.uris[name]]).state = state
     settle(world)
     return world
 
 
 @pytest.mark.parametrize("state", ["paused", "pmsuspended", "in shutdown", "running"])
-def test_the_vote_of_a_vm_that_can_still_run_is_unknown(state: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    shown = votes(with_two_silent_vms(state, monkeypatch))
+def test_the_vote_of_a_vm_that_can_still_run_is_unknown(state: str) -> None:
+    shown = votes(with_two_silent_vms(state))
     assert (shown["m2"], shown["m3"]) == ("unknown", "unknown")
 
 
 @pytest.mark.parametrize("state", ["shut off", "crashed", "undefined"])
-def test_the_member_on_a_vm_that_cannot_run_is_down(state: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    shown = votes(with_two_silent_vms(state, monkeypatch))
+def test_the_member_on_a_vm_that_cannot_run_is_down(state: str) -> None:
+    shown = votes(with_two_silent_vms(state))
     assert (shown["m2"], shown["m3"]) == ("down", "down")
 
 
-def test_no_vm_is_replaced_while_the_quorum_depends_on_paused_ones(monkeypatch: pytest.MonkeyPatch) -> None:
-    world = with_two_silent_vms("paused", monkeypatch)
+def test_no_vm_is_replaced_while_the_quorum_depends_on_paused_ones() -> None:
+    world = with_two_silent_vms("paused")
     configure(world, vms=Hardware(memory=2))
     before = world.copy()
 
@@ -69,7 +63,8 @@ def test_a_learner_that_is_not_configured_does_not_count_as_a_voter() -> None:
     world = killed_when(lambda now: now.machines["m4"].running, world)
     assert world.cluster_of("m4").entries["m4"].learner
     world.configuration = world.configuration.without("m4")
-    del world.stack.members["m4"]
+    stack = world.stack.pulumi
+    stack.resources = tuple(one for one in stack.resources if "-m4" not in one.name)
 
     assert votes(world) == {"m1": "votes", "m2": "votes", "m3": "votes", "m4": "unknown"}
 

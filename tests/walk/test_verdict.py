@@ -13,8 +13,8 @@ from etcd_cluster.cli.shared.declaration import NO_RESULT
 from etcd_cluster.plan.findings.verdict import TROUBLES
 from etcd_cluster.state.finding import Trouble
 from tests.walk.commands import ending
-from tests.walk.engine import run_command
 from tests.walk.histories import cluster
+from tests.walk.program.providers import run_command
 from tests.walk.scripts import Shell
 
 CHANGING = {  # with their arguments

@@ -5,9 +5,9 @@ import pytest
 from etcd_cluster.ssh.script import Script
 from tests.helpers.wrapping import one_line
 from tests.walk.commands import UP, command
+from tests.walk.configuration import Hardware
 from tests.walk.histories import cluster, rebuild_m1
 from tests.walk.script_faults import intercept
-from tests.walk.vm_state import Hardware
 
 
 @pytest.mark.parametrize("line", [UP, (*UP, "--skip-preview"), ("leave", "m1")], ids=" ".join)

@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.commands import KILLED, UP, command
+from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
 from tests.walk.events import EVENTS, enable_by_hand, on_vms
 from tests.walk.histories import (
@@ -21,8 +21,6 @@ from tests.walk.histories import (
     remove_m1,
 )
 from tests.walk.laws import BrokenLawError
-from tests.walk.vm_engine import refresh
-from tests.walk.vm_state import Hardware
 from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
@@ -35,18 +33,23 @@ def world() -> World:
     return cluster(vms=Hardware())
 
 
+def refresh(world: World) -> None:
+    assert command(world, "pulumi", "refresh").code == 0
+
+
 def replaced_by_up(world: World) -> tuple[list[str], list[str]]:
     """Who gets another VM, and who becomes another member."""
-    before = world.copy()
+    before, previous = world.copy(), {vm.domain for vm in world.stack.vms.values()}
     assert command(world, *UP).code == 0
     assert world.serving == ALL
     return (
-        [name for name in ALL if world.stack.vms[name].domain != before.stack.vms[name].domain],
+        [name for name in ALL if world.stack.vms[name].domain not in previous],
         [name for name in ALL if world.cluster_of(name).entries[name] != before.cluster_of("m3").entries[name]],
     )
 
 
 def test_a_run_without_changes_leaves_the_state_as_it_is(world: World) -> None:
+    assert replaced_by_up(world) == ([], [])  # the stack's outputs now say that nothing was done
     before = world.copy()
     assert replaced_by_up(world) == ([], [])
     assert world.stack == before.stack
@@ -73,24 +76,25 @@ def test_with_a_new_image_a_vm_stops_only_after_the_guard_of_the_one_before(worl
 
 
 def test_only_the_guard_keeps_a_deleted_vm_from_being_created_before_its_turn(monkeypatch: pytest.MonkeyPatch) -> None:
-    def is_m3_created_before_m2_serves(changes: int) -> bool:
-        copy = world.copy()
-        command(copy, *UP, killed_after=changes)
-        return copy.machines["m3"].power == "on" and "m2" not in copy.serving
+    def is_m3_created_before_m2_serves() -> bool:
+        outcome = command(
+            world.copy(), *UP, killed_when=lambda now: now.machines["m3"].has_power and not now.serves("m2")
+        )
+        return outcome.code == KILLED
 
     world = cluster(5, vms=Hardware())
     world.machines |= {name: Machine(power="lost") for name in ("m2", "m3")}
     settle(world)
     refresh(world)
-    assert not any(map(is_m3_created_before_m2_serves, range(5)))
+    assert not is_m3_created_before_m2_serves()
     monkeypatch.setattr(guard, "awaited_issues", lambda *_, **__: ())
-    assert any(map(is_m3_created_before_m2_serves, range(5)))
+    assert is_m3_created_before_m2_serves()
 
 
 def test_without_a_probe_shutdown_keeps_a_vm_that_the_quorum_needs(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("etcd_cluster.components.bridge.probe.early_refusal", lambda *_: None)
+    configure(world, probe=False)
     world.machines["m3"].stop()
     settle(world)
     configure(world, vms=RESIZED)
@@ -152,21 +156,16 @@ def test_the_only_member_keeps_its_vm_while_it_does_not_answer(power: str) -> No
     assert_leads_out(world)
 
 
-def test_the_only_member_keeps_its_vm_if_the_passphrase_was_typed(monkeypatch: pytest.MonkeyPatch) -> None:
-    def export_stack(*_: object, secrets: bool) -> object:
-        if secrets:
-            raise OperationError("passphrase must be set")
-        return world.stack.exported()
-
+def test_the_only_member_keeps_its_vm_if_the_passphrase_was_typed() -> None:
     world = cluster(1, vms=Hardware())
     identity = world.machines["m1"].identity
     world.machines["m1"].stop()
     settle(world)
     rebuild_m1(world)
-    monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
+    world.is_passphrase_typed = True
     message = command(world, *UP).message
     assert world.machines["m1"].identity == identity
-    assert "m1 cannot leave" in message
+    assert "no machine is replaced" in message
 
 
 def test_the_only_member_gets_a_new_image_after_its_vm_was_deleted() -> None:
@@ -189,11 +188,7 @@ def test_a_revert_of_an_interrupted_rebuild_says_to_finish_that_change(world: Wo
     previous = world.configuration
     configure(world, vms=NEW_IMAGE)
     changed = world.configuration
-    for changes in range(60):
-        killed = world.copy()
-        command(killed, *UP, killed_after=changes)
-        if killed.serving == ["m1", "m3"]:
-            break
+    killed = killed_when(lambda now: now.serving == ["m1", "m3"], world)
     killed.configuration = previous
     assert "If you have reverted an interrupted change" in " ".join(command(killed, *UP).message.split())
     for configuration in (changed, previous):
@@ -206,13 +201,7 @@ def changed_only_on_m1(size: int, hardware: Hardware) -> World:
     world = cluster(size, vms=Hardware())
     previous = world.stack.vms["m1"].joined
     configure(world, vms=hardware)
-    for changes in range(60):
-        killed = world.copy()
-        command(killed, *UP, killed_after=changes)
-        m1 = killed.stack.vms["m1"]
-        if previous != m1.joined == m1.guarded:
-            return killed
-    pytest.fail("m1 is never replaced")
+    return killed_when(lambda now: previous != now.stack.vms["m1"].joined == now.stack.vms["m1"].guarded, world)
 
 
 def delete_vm_and_volumes(world: World, name: str) -> None:

@@ -6,16 +6,13 @@ import pytest
 
 from etcd_cluster.advice.actions import BringBack, Command, ReplaceHosts, SwitchOff
 from etcd_cluster.cli.restore import command as restore_command
-from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe import votes
-from etcd_cluster.state.vms import VmState
 from tests.walk.administrator import lead_out
 from tests.walk.commands import STATUS, UP, Outcome, command, ending
-from tests.walk.edges import runs
+from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
 from tests.walk.events import NETWORKS, write_successor
-from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host
-from tests.walk.vm_state import Hardware
+from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, edit_state, killed_when, lose_host
 from tests.walk.world import LOGIN_FAULTS, READ_ONLY, Machine, Shift, World
 
 REJECTS, _, CLOSES, SLOW = LOGIN_FAULTS
@@ -130,7 +127,8 @@ def test_vacate_lets_members_leave_whose_leave_an_earlier_run_has_skipped(size: 
     world = cluster(size)
     for name in ALL[1:size]:
         write_successor(world, name)
-        world.stack.members[name].has_left, world.stack.members[name].has_shutdown = True, size == 2
+        edit_state(world, f"c-{name}-membership", pending_replacement=True)
+        edit_state(world, f"c-{name}-lifecycle-shutdown", pending_replacement=size != 2)
 
     done = command(world, *UP)
 
@@ -141,7 +139,7 @@ def test_vacate_lets_members_leave_whose_leave_an_earlier_run_has_skipped(size: 
 def test_vacate_refuses_with_a_way_out_if_the_member_cannot_leave_any_more() -> None:
     world = cluster()
     write_successor(world, "m2")
-    world.stack.members["m2"].has_left = True
+    edit_state(world, "c-m2-membership", pending_replacement=True)
     world.shifts = (Shift(0, "m3", REJECTS),)
 
     assert (command(world, *UP).code, world.serving) == (REFUSED, ALL)
@@ -234,28 +232,13 @@ def test_a_restore_can_leave_out_a_host_with_a_read_only_disk() -> None:
     assert_leads_out(world)
 
 
-@pytest.fixture
-def _libvirt(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let libvirt report the VMs that are shut off."""
-
-    async def with_vm_states(observation, _):
-        def with_state(host):
-            vm = VmState(description="its VM is shut off", has_data=True, is_off=True)
-            return copy_with(host, vm=vm) if runs[-1].world.machines[host.name].power == "off" else host
-
-        return copy_with(observation, unreachable=tuple(map(with_state, observation.unreachable)))
-
-    monkeypatch.setattr(votes, "with_vm_states", with_vm_states)
-
-
-@pytest.mark.usefixtures("_libvirt")
 @pytest.mark.parametrize("names", [["m1", "m2"], ["m2", "m3"], ALL])
 def test_vms_that_are_shut_off_can_be_replaced_although_the_cluster_has_no_quorum(names: list[str]) -> None:
     world = cluster(vms=Hardware())
     for name in names:
         world.machines[name].power = "off"
     stop(world, *names)
-    configure(world, vms=Hardware(memory=2))
+    configure(world, vms=Hardware(memory=2), skipped=("domain",))
 
     done = command(world, *UP)
 

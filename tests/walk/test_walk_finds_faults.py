@@ -1,17 +1,19 @@
 """The walk finds a dead end again when its repair is taken out of the product."""
 
+from collections.abc import Mapping
 from functools import partial
 from random import Random
+from types import MappingProxyType
 from typing import NamedTuple
 
 import pytest
 
 from etcd_cluster.advice.actions import UP
+from tests.helpers.bounds import bound
 from tests.walk import events
+from tests.walk.configuration import CLIENT_HOSTS, Hardware
 from tests.walk.events import Event
-from tests.walk.stack import CLIENT_HOSTS
-from tests.walk.vm_state import Hardware
-from tests.walk.walk import walk
+from tests.walk.walk import LENGTH, Aim, WalkError, walk
 from tests.walk.world import World
 
 
@@ -22,8 +24,7 @@ class Case(NamedTuple):
     seed: int
     taken_out: dict[str, object]
     finding: str
-    clients: tuple[str, ...] = ()
-    vms: Hardware | None = None
+    keys: Mapping[str, object] = MappingProxyType({})
 
 
 def typed_after(first: Event, name: str, world: World, random: Random) -> None:
@@ -44,6 +45,7 @@ def revoked_in_this_run(change) -> str:
 # As in 0.9.0: a member whose host cannot be read counts as down, and the uninstall trusts earlier processes.
 NO_VOTES = {"observe.votes.judge_vote": lambda *_: "down"}
 UNCHECKED_UNINSTALL = {"workflows.members.vacate.does_cluster_stay": lambda _: False}
+WITH_CLIENTS = {"clients": CLIENT_HOSTS}
 
 CASES = {
     "status offers to replace members that serve": Case(
@@ -175,28 +177,28 @@ CASES = {
         5,
         {"apply.client_hosts.update._ClientChange._unusable": property(revoked_in_this_run)},
         "law 3: the client on db1 has got its revoked certificate back",
-        CLIENT_HOSTS,
+        WITH_CLIENTS,
     ),
     "a renamed API server keeps its connections": Case(
         events.the_clients_are_renamed,
         0,
         {"plan.client_hosts.updates.has_other_user": lambda *_: False},
         "law 3: the client on cp",
-        CLIENT_HOSTS,
+        WITH_CLIENTS,
     ),
     "a firewall rule that locks out a client stays": Case(
         events.the_networks_change,
         0,
         {"apply.firewall.clients_in_use": lambda *_: []},
         "law 3: the client on",
-        CLIENT_HOSTS,
+        WITH_CLIENTS,
     ),
     "no client is tried after a change": Case(
         events.a_permission_has_a_typo,
         0,
         {"apply.client_hosts.watch.clients_in_use": lambda *_: []},
         "law 3: the client on db1",
-        CLIENT_HOSTS,
+        WITH_CLIENTS,
     ),
     "a member that joins ends a pause": Case(
         events.a_paused_change_meets_another_event,
@@ -209,7 +211,7 @@ CASES = {
         0,
         {"plan.preview.blocked.refuse_machines_in_pause": lambda *_: None},
         "promise: pause_after",
-        vms=Hardware(),
+        {"vms": Hardware()},
     ),
     "the revert of a paused change is refused again on a new host": Case(
         events.a_paused_change_meets_a_new_host,
@@ -247,21 +249,25 @@ CASES = {
         {"environments.gate.is_gated": lambda key, _: key != "release"},
         "promise: production would get release",
     ),
+    "a cluster cannot be taken out of its program": Case(
+        events.the_cluster_is_taken_out_of_its_program,
+        0,
+        {"stack.roster.is_cluster_kept": lambda _: True},
+        "law 4: the advice leads in a circle",
+        {"in_program": True},
+    ),
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_the_walk_passes_with_the_repair_and_fails_without_it(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
-    walk(case.seed, set(), {case.event: 1}, clients=case.clients, vms=case.vms)
-    for name, stand_in in case.taken_out.items():
-        monkeypatch.setattr(f"etcd_cluster.{name}", stand_in)
-    with pytest.raises(AssertionError, match=f"^seed {case.seed}: {case.finding}.*\\n(.*\\n)*history:"):
-        walk(case.seed, set(), {case.event: 1}, clients=case.clients, vms=case.vms)
+def test_the_walk_fails_without_the_repair_and_passes_with_it(case: Case) -> None:
+    def walk_up_to(length: int) -> None:
+        walk(case.seed, set(), {case.event: 1}, Aim(length=length, checks_previews=False), **case.keys)
 
-
-@pytest.mark.usefixtures("in_program")
-def test_the_walk_finds_a_cluster_that_cannot_be_taken_out_of_its_program(monkeypatch: pytest.MonkeyPatch) -> None:
-    walk(0, set(), {events.the_cluster_is_taken_out_of_its_program: 1})
-    monkeypatch.setattr("etcd_cluster.stack.roster.is_cluster_kept", lambda _: True)
-    with pytest.raises(AssertionError, match="law 4: the advice leads in a circle"):
-        walk(0, set(), {events.the_cluster_is_taken_out_of_its_program: 1})
+    with pytest.MonkeyPatch.context() as patch:
+        for name, stand_in in case.taken_out.items():
+            patch.setattr(f"etcd_cluster.{name}", stand_in)
+        with pytest.raises(WalkError, match=f"^seed {case.seed}: {case.finding}.*\\n(.*\\n)*history:") as found:
+            walk_up_to(LENGTH)
+    walk_up_to(bound(quick=found.value.events, full=LENGTH))

@@ -5,15 +5,14 @@ import pytest
 from etcd_cluster.advice.actions import RevertKeys
 from etcd_cluster.advice.errors import ScriptError
 from tests.helpers.bounds import KILL_STEP
-from tests.walk import client_hosts, stack
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import CLIENT_HOSTS
 from tests.walk.events import NETWORKS, WRONG_NETWORKS, lose_state
 from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host, remove_m1
 from tests.walk.hosts import Connections
 from tests.walk.observed import CLOCK
-from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.world import Connection, Node, World
 
 
@@ -32,7 +31,7 @@ def firewalls(world: World) -> list[str]:
 
 
 def signers(world: World) -> list[str]:
-    return [node.files["client.crt"].split()[0] for node in world.nodes.values()]
+    return [node.certificate.split()[0] for node in world.nodes.values()]
 
 
 @pytest.fixture
@@ -61,9 +60,9 @@ def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> Non
     configure(world, suffix="-b")
     progress = up(world)
     assert steps(progress) == [
-        "update apiserver-b on cp1 with a restart (client.crt)",
-        "update apiserver-b on cp2 with a restart (client.crt)",
-        "update db-b on db1 with a reload (client.crt)",
+        "update apiserver-b on cp1 with a restart (client.crt, client.key)",
+        "update apiserver-b on cp2 with a restart (client.crt, client.key)",
+        "update db-b on db1 with a reload (client.crt, client.key)",
         *(f"restart {name} (to close open watches)" for name in ("m2", "m3", "m1")),
     ]
     assert (working(world), users(world)) == (ALL, {"apiserver-b", "db-b"})
@@ -78,30 +77,16 @@ def test_a_client_gets_its_new_user_before_its_new_name_also_if_a_member_leaves(
 
 
 def test_a_gateway_client_that_fails_under_a_new_name_gets_its_password_back(monkeypatch: pytest.MonkeyPatch) -> None:
-    accounts, hosts, run = stack._accounts, stack._client_hosts, ClientShell._command
-
-    def with_gateway_user(*arguments) -> dict:
-        keys = accounts(*arguments)
-        keys["users"][-1] |= {"gateway": True, "password": f"of-{keys['users'][-1]['name']}"}
-        return keys
-
-    def with_password_file(*arguments) -> dict:
-        keys = hosts(*arguments)
-        [client] = keys["declared"]
-        client["files"]["password"] = f"of-{client['name']}"
-        return keys
+    run = ClientShell._command
 
     def log_in_as_db(shell: ClientShell) -> str:
         """Like Patroni, it has its user name in its own settings."""
         is_valid = shell.world.machines["m1"].data.users.passwords["db"] == shell.node.files["password"]
         return run(shell) if is_valid or shell["COMMAND"] == "reload" else "1\nauthentication failed"
 
-    monkeypatch.setattr(stack, "_accounts", with_gateway_user)
-    monkeypatch.setattr(stack, "_client_hosts", with_password_file)
+    world = cluster(clients=("db1",), authentication=True, password="of-db")
     monkeypatch.setattr(ClientShell, "_command", log_in_as_db)
-    monkeypatch.setattr(client_hosts, "user_of", lambda _: "")  # its certificate has no common name
-    world = cluster(clients=("db1",), authentication=True)
-    configure(world, suffix="-b")
+    configure(world, suffix="-b", password="of-db-b")
     for _ in range(2):
         failed = command(world, *UP)
         assert (failed.code, world.nodes["db1"].files["password"]) == (1, "of-db"), failed.message
@@ -110,7 +95,7 @@ def test_a_gateway_client_that_fails_under_a_new_name_gets_its_password_back(mon
 
 def test_a_client_that_is_renamed_before_authentication_is_enabled_keeps_working() -> None:
     world = with_clients()
-    configure(world, suffix="-b")
+    configure(world, suffix="-b", authentication=False)
     up(world)
     configure(world, authentication=True)
     up(world)
@@ -132,7 +117,7 @@ def test_the_old_user_stays_while_a_host_cannot_get_the_new_name(host: str) -> N
 def test_authentication_waits_for_a_host_that_has_missed_a_renaming() -> None:
     world = with_clients()
     world.nodes["db1"].power = "silent"
-    configure(world, suffix="-b")
+    configure(world, suffix="-b", authentication=False)
     up(world)
     configure(world, authentication=True)
     assert "db keeps its access: db-b on db1 still uses that name" in command(world, *UP).message
@@ -210,7 +195,7 @@ def test_a_rule_that_probably_locks_out_an_unreachable_host_is_undone() -> None:
 
 def test_a_host_that_is_removed_from_the_configuration_can_be_locked_out() -> None:
     world = with_clients()
-    configure(world, networks=WRONG_NETWORKS, clients=("cp2",))
+    configure(world, authentication=False, networks=WRONG_NETWORKS, clients=("cp2",))
     up(world)
     assert working(world) == ["cp2"]
 
@@ -273,8 +258,8 @@ def expire_first_certificates(monkeypatch: pytest.MonkeyPatch) -> None:
     observe = ClientShell._observe
 
     def observe_later(shell: ClientShell) -> str:
-        has_expired = shell.node.files["client.crt"].split()[1] == "1"
-        return f"clock {CLOCK + 420 * 86400}\n" * has_expired + observe(shell)
+        has_expired = shell.node.certificate.split()[1] == "1"
+        return f"clock {CLOCK + 4000 * 86400}\n" * has_expired + observe(shell)
 
     monkeypatch.setattr(ClientShell, "_observe", observe_later)
 
@@ -286,7 +271,7 @@ def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, mo
     world.nodes[host].is_broken = True
     configure(world, leaf=2)
     failed, second = command(world, *UP), command(world, *UP)
-    assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 3
+    assert [node.certificate.split()[1] for node in world.nodes.values()] == ["2"] * 3
     assert (failed.code, second.code, status_of(world)[0]) == (1, 0, 4)
     assert "It keeps its new files, because its previous certificate has expired" in failed.message
 
@@ -312,16 +297,15 @@ def test_an_interrupted_update_does_not_bring_unusable_files_back(
 
 
 def test_a_reload_that_keeps_failing_leaves_no_other_host_expired(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stack, "CLIENT_HOSTS", (*CLIENT_HOSTS, "db2"))
     world, run = with_clients(), ClientShell._command
     world.nodes["db2"] = Node()
-    configure(world, clients=stack.CLIENT_HOSTS)
+    configure(world, clients=(*CLIENT_HOSTS, "db2"))
     up(world)
     expire_first_certificates(monkeypatch)
     monkeypatch.setattr(ClientShell, "_command", lambda shell: "1\n" if shell.host == "db1" else run(shell))
     configure(world, leaf=2)
     assert [command(world, *UP).code for _ in range(2)] == [1, 1]
-    assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 4
+    assert [node.certificate.split()[1] for node in world.nodes.values()] == ["2"] * 4
 
 
 def test_a_reload_that_fails_in_a_revocation_is_repeated(monkeypatch: pytest.MonkeyPatch) -> None:

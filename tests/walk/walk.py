@@ -6,12 +6,12 @@ from typing import NamedTuple
 
 from tests.walk.administrator import has_data_left, lead_out
 from tests.walk.commands import STATUS, UP, Line, command
+from tests.walk.configuration import NAMES, Configuration, Declared
 from tests.walk.etcd import settle, write
 from tests.walk.events import EVENTS, Event
 from tests.walk.laws import DESTROY
-from tests.walk.stack import NAMES, Configuration, Declared, Stack
+from tests.walk.new_worlds import after_first_run, new_world
 from tests.walk.states import seen_states, state_of
-from tests.walk.vm_engine import new_world
 from tests.walk.world import World
 
 LENGTH = 8  # events
@@ -22,37 +22,48 @@ DRAWS = 10  # of events, until one is possible
 class Aim(NamedTuple):
     repaired: float = 0.25  # how often the walk goes on from the repaired cluster. Otherwise faults add up
     first_kill: int | None = None  # the first run is killed so many changes after its members have started
+    length: int = LENGTH
+    checks_previews: bool = True
+
+
+class WalkError(AssertionError):
+    """The product has broken a law after this number of events. The message has the seed and the history."""
+
+    events = 0
 
 
 UNAIMED = Aim()
+Solved = set[tuple[int, Line]]
 
 
 def walk(
     seed: int,
-    solved: set[tuple[int, Line]],
+    solved: Solved,
     events: Mapping[Event, int] = EVENTS,
     aim: Aim = UNAIMED,
-    stack: type = Stack,
     **keys: object,
 ) -> None:
-    """AssertionError with the seed and the history if the product breaks a law.
+    """Raise WalkError if the product breaks a law.
 
     `solved` has the states that earlier walks have found a way out of, each with the administrator's first command.
-    `keys` are those of the first configuration. With `ProgramStack` as `stack`, the walk runs the real program.
+    `keys` are those of the first configuration.
     """
     random = Random(seed)  # noqa: S311
     members = tuple(map(Declared, NAMES[: random.choice(SIZES)]))
-    world = new_world(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7, **keys))
-    world.stack = stack()
-    world.history.append(f"a new stack: {world.configuration}")
-    current = world
+    configuration = Configuration(members, random.choice(["3.5.40", "3.6.20"]), backup=random.random() < 0.7, **keys)
+    current = world = new_world(configuration)
     changes = random.randrange(24) if random.random() < 0.1 else None
     if aim.first_kill is not None:
-        changes = (5 if world.configuration.vms else 4) * len(members) + aim.first_kill
+        changes = (5 if configuration.vms else 4) * len(members) + aim.first_kill
+    happened = 0
     try:
-        command(world, *UP, killed_after=changes)
-        for _ in range(LENGTH):
-            current = world
+        if changes is None:
+            world = after_first_run(configuration)
+        else:
+            command(world, *UP, killed_after=changes)
+        world.checks_previews |= aim.checks_previews
+        while happened < aim.length:
+            current, happened = world, happened + 1
             _happen(world, random, events)
             if world.is_destroyed or not has_data_left(world):
                 return
@@ -66,7 +77,9 @@ def walk(
             if world.is_destroyed:
                 return
     except Exception as error:
-        raise AssertionError(f"seed {seed}: {error}\n{current}") from error
+        failure = WalkError(f"seed {seed}: {error}\n{current}")
+        failure.events = happened
+        raise failure from error
 
 
 def _first_commands(world: World) -> list[Line]:

@@ -3,19 +3,24 @@
 It uses no rule of the product.
 """
 
+import copy
 import pickle
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from textwrap import shorten
 from typing import NamedTuple
 
-from etcd_cluster.state.desired import FileSet
-from tests.walk.stack import NAMES, Configuration, Stack, pem_names
+from tests.helpers.bounds import bound
+from tests.simulated_libvirt.hypervisor import Hypervisor
+from tests.walk.certificates import authorities_in, summary
+from tests.walk.configuration import NAMES, Configuration, address, member_at
+from tests.walk.contents import Contents
+from tests.walk.program.state import Stack
 from tests.walk.users import CLIENT, CLIENT_PREFIX, Users
 
 WIDTH = 220  # of a line of the history
 LOGIN_FAULTS = ("rejects the key", "rejects sudo", "closes connections", "is slow")
-FRAGILE_RELEASES = ("3.5.34", "3.6.15", "3.7.2")
+FRAGILE_RELEASES = ("3.5.39", "3.6.19", "3.7.2")
 READ_ONLY = "has a read-only disk"  # etcd crashes
 READ_ONLY_ROOT = "has a read-only root disk"  # the data is on another one, so only scripts fail
 
@@ -53,10 +58,10 @@ class Kept:
     token: str
     record: str
     signer: str  # the authority of its certificates
-    trusted: tuple[str, ...]
+    files: Mapping[str, str]  # its certificates, and the CAs that it trusted
     identity: str
     initial: str
-    file_set: FileSet
+    file_set: Contents
 
 
 class Watch(NamedTuple):
@@ -71,7 +76,8 @@ class Machine:
     """One host. A new one is what a reinstallation leaves."""
 
     key: int = 1
-    power: str = "on"  # or "silent": it runs, but nobody can log in; "off"; "lost": it never comes back
+    # Or "silent": it runs, but nobody can log in; "hangs": only its hypervisor thinks so; "off"; "lost": for good.
+    power: str = "on"
     # Or one of LOGIN_FAULTS. It can change during a command, which is then not the cause of the difference.
     login: str = field(default="", compare=False)
     read_only: str = field(default="", compare=False)  # or READ_ONLY, or READ_ONLY_ROOT
@@ -94,15 +100,15 @@ class Machine:
     watches: frozenset[Watch] = field(default=frozenset(), compare=False)  # they end only with the process
     files: str = ""  # the texts of the firewall
     closed: bool = False  # the firewall keeps clients out
-    current: FileSet | None = None
-    last_good: FileSet | None = None
-    file_sets: tuple[FileSet, ...] = field(default=(), compare=False)  # the last three, the newest first
+    current: Contents | None = None
+    last_good: Contents | None = None
+    file_sets: tuple[Contents, ...] = field(default=(), compare=False)  # the last three, the newest first
     breaks_fragile: bool = False  # etcd crashes here with the "fragile" settings and with FRAGILE_RELEASES
     enabled: bool = False  # etcd starts at boot
     started: bool = False  # systemd keeps etcd running
-    running: FileSet | None = None
+    running: Contents | None = None
     opened: bool = False  # the process has had a quorum, and answers clients since then
-    forced: FileSet | None = None  # somebody has left force-new-cluster in the etcd.yml of this file set
+    forced: Contents | None = None  # somebody has left force-new-cluster in the etcd.yml of this file set
     boots: int = 0  # how often `reboot` has rebooted it
     frozen: bool = False  # the process exists, but does nothing
     error: str = ""  # with which etcd ends again and again
@@ -111,6 +117,7 @@ class Machine:
     restore: Restore = field(default_factory=Restore)
     kept: Kept | None = None
     stops: int = field(default=0, compare=False)  # each ends all connections
+    has_volumes: bool = field(default=False, compare=False)  # it is a VM whose volumes exist
 
     def __str__(self) -> str:
         data = self.data and f"data of cluster {self.data.cluster:x}{', damaged' if self.data.damaged else ''}"
@@ -125,6 +132,11 @@ class Machine:
         """The authority of its peer certificate, and those that it trusts after its next start."""
         signer, trusted, *_ = self.current.credentials.split("-")
         return self.kept.signer if "-former" in self.current.credentials else signer, tuple(trusted.split("+"))
+
+    @property
+    def served_files(self) -> Mapping[str, str]:
+        """The certificates that it presents. After an adoption, these are the former ones at first."""
+        return self.kept.files if "-former" in self.current.credentials else self.current.files
 
     @property
     def is_forced(self) -> bool:
@@ -166,6 +178,11 @@ class Machine:
     def archive(self) -> None:
         self.archived, self.data = (*self.archived, *filter(None, [self.data])), None
 
+    def erase(self) -> None:
+        """Empty the file system of the data."""
+        self.data, self.archived = None, ()
+        self.restore.beside = self.restore.previous = None
+
     def copy(self) -> Machine:
         return replace(self, restore=Restore())
 
@@ -202,8 +219,13 @@ class Node:
     def __str__(self) -> str:
         facts = {"stopped": self.is_stopped, "unchecked": self.previous, "broken": self.is_broken}
         facts |= {"failed": self.has_failed_check, **{f"as {one.user}": True for one in self.connections.values()}}
-        loaded = self.loaded and f"trusts {pem_names(self.loaded[0])}, uses {self.loaded[1]}"
-        return ", ".join(filter(None, [self.power, self.files.get("client.crt"), loaded, *filter(facts.get, facts)]))
+        loaded = self.loaded and f"trusts {authorities_in(self.loaded[0])}, uses {self.loaded[1]}"
+        return ", ".join(filter(None, [self.power, self.certificate, loaded, *filter(facts.get, facts)]))
+
+    @property
+    def certificate(self) -> str:
+        """The CA, the number and the user of its certificate, such as "1g1 2 apiserver"."""
+        return summary(self.files.get("client.crt", ""))
 
 
 @dataclass
@@ -211,6 +233,7 @@ class Entry:
     """One entry of a member list."""
 
     member: int
+    address: str
     learner: bool = False
     started: bool = False
 
@@ -243,6 +266,14 @@ class Shift(NamedTuple):
     fault: str  # as for `Machine.set_fault`
 
 
+class Place(NamedTuple):
+    """Where a host of a member is."""
+
+    name: str
+    address: str
+    uri: str = ""  # of the hypervisor, if it is a VM
+
+
 @dataclass
 class World:
     """Everything at one moment."""
@@ -250,10 +281,11 @@ class World:
     configuration: Configuration
     stack: Stack = field(default_factory=Stack)
     machines: dict[str, Machine] = field(default_factory=lambda: {name: Machine() for name in NAMES})
-    # The key of the empty host that a member moves to. The model has one address for each member, so that host takes
-    # the place of the previous one only when Pulumi has given that up. Until then, both keys lead to the previous one.
-    successors: dict[str, int] = field(default_factory=dict)
-    retired: list[Data] = field(default_factory=list)  # what stays on these previous hosts
+    # The hosts that their members do not use: those that they move to, and previous ones. No etcd runs on these.
+    spares: dict[Place, Machine] = field(default_factory=dict)
+    hypervisors: dict[str, Hypervisor] = field(default_factory=dict)  # by URI
+    uris: dict[str, str] = field(default_factory=dict)  # of the hypervisors that have the VMs in `machines`
+    neighbour: World | None = None  # the hosts of the program's second cluster
     shifts: tuple[Shift, ...] = ()
     most_quorums: int = 0  # the highest value of `quorums` since the last command began
     nodes: dict[str, Node] = field(default_factory=dict)
@@ -266,8 +298,14 @@ class World:
     is_last_backup_waived: bool = False
     is_loss_confirmed: bool = False  # a destroy skips the hosts that deny SSH access
     is_deletion_confirmed: bool = False  # a destroy deletes the data volumes without reading the configuration
+    # Otherwise `pulumi up` runs its preview only where that can change the result, which halves the time of a test.
+    checks_previews: bool = bound(quick=False, full=True)
+    is_passphrase_typed: bool = False  # at Pulumi's prompt, so the commands of its resources lack it
+    option_variables: dict[str, str] = field(default_factory=dict)  # values for PULUMI_OPTION_*, by option
+    company_files: dict[str, str] = field(default_factory=dict)  # requests for the company's CA, and its answers
     deleting_verb: str = "destroy"  # or "up", if the user takes the cluster out of the program instead
     is_destroy_wanted: bool = False  # the administrator has started one, and no `pulumi up` has succeeded since
+    starts_anew: bool = False  # the administrator destroys the stack only to create it again
     is_destroyed: bool = False  # `pulumi destroy` has succeeded, which ends a walk
     restore_source: str = ""  # the --from of the last restore that has begun
     before_edit: dict[str, object] = field(default_factory=dict)  # the previous values of the last edit's keys
@@ -275,8 +313,6 @@ class World:
     in_use: int = 0  # the cluster to which a client has written last
     hours: int = 0  # each command takes one
     counted: int = 0
-    # What the directories and digests of the real program stand for. program/installation.py adds them.
-    meanings: dict[str, str] = field(default_factory=dict)
     history: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
@@ -296,7 +332,54 @@ class World:
         return self.counted
 
     def copy(self) -> World:
-        return pickle.loads(pickle.dumps(self))  # noqa: S301
+        without_stack = copy.copy(self)
+        without_stack.stack = None
+        world = pickle.loads(pickle.dumps(without_stack))  # noqa: S301
+        world.stack = self.stack and self.stack.copy()
+        return world
+
+    def address(self, name: str) -> str:
+        return address(name, self.machines[name].key)
+
+    def place(self, name: str) -> Place:
+        return Place(name, self.address(name), self.uris.get(name, ""))
+
+    @property
+    def places(self) -> list[Place]:
+        return [*map(self.place, self.machines), *self.spares]
+
+    def machine_at(self, place: Place) -> Machine:
+        return self.spares[place] if place in self.spares else self.machines[place.name]
+
+    def put(self, place: Place, machine: Machine) -> None:
+        if place in self.spares:
+            self.spares[place] = machine
+        else:
+            self.machines[place.name] = machine
+
+    def find(self, host_address: str) -> Place | None:
+        """Return the host with this address. Of two VMs with the same one, prefer one that runs."""
+        name = member_at(host_address)
+        places = [self.place(name), *self.spares] if name in self.machines else []
+        found = [place for place in places if place.address == host_address]
+        return min(found, key=lambda place: not self.machine_at(place).has_power, default=None)
+
+    def use(self, place: Place) -> None:
+        """Make this host the one of its member. The previous one is disconnected from the cluster."""
+        if place not in self.spares:
+            return
+        name, previous = place.name, self.machines[place.name]
+        previous.stop()
+        if previous != Machine(power="lost") or name in self.uris:
+            self.spares[self.place(name)] = previous
+        self.machines[name] = self.spares.pop(place)
+        self.uris = {other: uri for other, uri in (self.uris | {name: place.uri}).items() if uri}
+
+    @property
+    def successors(self) -> dict[str, Place]:
+        """The hosts that are configured for members which still use other ones."""
+        moving = (one for one in self.configuration.members if one.address != self.address(one.name))
+        return {member.name: place for member in moving if (place := self.find(member.address))}
 
     def cluster_of(self, name: str) -> Cluster | None:
         """The cluster whose member list has the data of this host."""
@@ -325,12 +408,6 @@ class World:
         """The number of this stack's clusters that have quorum."""
         return sum(bool(one.leader) and one.token.startswith(self.stack.prefix) for one in self.clusters.values())
 
-    def move_to_successor(self, name: str) -> None:
-        """Disconnect the member's previous host, if the configuration has a successor for it."""
-        if self.configuration.member(name).key == self.successors.get(name):
-            previous, self.machines[name] = self.machines[name], Machine(key=self.successors.pop(name))
-            self.retired += filter(None, [previous.data, previous.restore.previous, *previous.archived])
-
     @property
     def given_up(self) -> set[str]:
         """The members whose silent hosts the user replaces, as if they were off."""
@@ -347,7 +424,6 @@ class World:
 
     def copies(self) -> Iterator[Data]:
         """All data that exist anywhere."""
-        for machine in self.machines.values():
+        for machine in (*self.machines.values(), *self.spares.values()):
             yield from filter(None, [machine.data, machine.restore.previous, *machine.archived])
-        yield from self.retired
         yield from (self.snapshots[checksum] for checksum in (*self.store, *self.files.values()))

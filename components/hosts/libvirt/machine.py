@@ -122,9 +122,7 @@ class Machine(Component):
         keeps its ID, so the string also includes the values that cause a replacement: the image,
         the disk size and the `rebuild` counter.
         """
-        image = self.spec.vm_image.checksum[:8]
-        generation = f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
-        return pulumi.Output.concat(data.id, " ", root.id, " ", generation)
+        return pulumi.Output.concat(data.id, " ", root.id, " ", self._vm.generation)
 
     def _options(self, **options: object) -> pulumi.ResourceOptions:
         return self.child(provider=self.hypervisor.provider, delete_before_replace=True, **options)

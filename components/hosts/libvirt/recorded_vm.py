@@ -63,6 +63,18 @@ class RecordedVm:
         """The suffix of the root volume's name."""
         return f"root-{self.declared.rebuild}" if self.declared.rebuild else "root"
 
+    @property
+    def generation(self) -> str:
+        """The values whose change replaces the root volume. The member then joins again."""
+        image = self.spec.vm_image.checksum[:8]
+        return f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
+
+    @property
+    def joins_again(self) -> bool:
+        """Whether this run or an unfinished one replaces a volume with which the member joined."""
+        has_joined = any(one.endswith(self.generation) for one in self._membership_triggers)
+        return self.work.root_volume or self.work.data_volume or not has_joined
+
     @cached_property
     def interface(self) -> cloud_init.Interface:
         """The VM's network interface, as cloud-init configures it.
@@ -178,6 +190,10 @@ class RecordedVm:
         return cloud_init.instance_id(name, self.spec.machine.user, interface)
 
     @property
+    def _membership_triggers(self) -> list[str]:
+        return self.state.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or []
+
+    @property
     def _description(self) -> str:
         return str(self._outputs(DOMAIN, "domain").get("description", ""))
 
@@ -202,10 +218,8 @@ class RecordedVm:
     def _keeps_root_size(self, size: int) -> bool:
         """Return whether a root volume of `size` bytes is as configured, or grown by hand."""
         wanted = self.spec.machine.root_disk
-        triggers = self.state.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or ()
-        is_unedited = any(
-            str(one).endswith(f"-{wanted}-{self.declared.rebuild}") for one in triggers
-        )
+        ending = f"-{wanted}-{self.declared.rebuild}"
+        is_unedited = any(one.endswith(ending) for one in self._membership_triggers)
         return size == wanted * GIB or (size > wanted * GIB and is_unedited)
 
     @property

@@ -40,7 +40,7 @@ def _recorded_formers(
     return {
         host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
         for host in observation.hosts
-        if own_takeover(host, desired)
+        if own_takeover(host, desired) and records[host.name]["member.json"]
     }
 
 

@@ -28,14 +28,13 @@ from tests.helpers.desired_states import desired
 from tests.helpers.program import run
 from tests.walk import edges
 from tests.walk.commands import STATUS, UP, command
-from tests.walk.engine import run_command
 from tests.walk.histories import add_m4, cluster
 from tests.walk.hosts import Connections
+from tests.walk.program.providers import run_command
 from tests.walk.world import World
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
 THEN = "2026-01-01T00:00:00Z"
-READ_VALID_SPEC = current_config.read_valid_spec  # the simulated world replaces it
 WAIT = "pending configuration edits: members.m4"
 
 
@@ -127,7 +126,6 @@ def test_strict_fails_while_an_edit_waits_or_the_configuration_cannot_be_read(
     command(edited, *UP)
     assert command(edited, "status", "--strict").code == 0
     with monkeypatch.context() as patch:
-        patch.setattr(current_config, "read_valid_spec", READ_VALID_SPEC)
         patch.setattr(current_config, "run_pulumi", lambda *_, **__: CompletedProcess([], 255, "", "line 7: a tab"))
         assert (command(edited, "status").code, command(edited, "status", "--strict").code) == (0, 4)
 
@@ -168,7 +166,6 @@ def test_status_names_a_mistyped_key_before_it_advises_up(edited: World, monkeyp
 def test_a_configuration_that_cannot_be_read_is_not_taken_as_unchanged(
     edited: World, monkeypatch: pytest.MonkeyPatch, verb: str
 ) -> None:
-    monkeypatch.setattr(current_config, "read_valid_spec", READ_VALID_SPEC)
     monkeypatch.setattr(current_config, "run_pulumi", lambda *_, **__: CompletedProcess([], 255, "", "line 7: a tab"))
     printed = command(edited, verb).message
     assert "edits were not checked, because the configuration of s cannot be read: line 7: a tab" in printed

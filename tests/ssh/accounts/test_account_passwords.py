@@ -15,10 +15,9 @@ from tests.engine.conftest import VERSION
 from tests.helpers.users import PATRONI
 from tests.helpers.world import KilledError
 from tests.ssh.real_accounts import RealCluster, real_cluster
-from tests.walk.stack import pems
 
 pytestmark = pytest.mark.engine
-CA = pems(["1g1"])
+CA = "-----BEGIN CERTIFICATE-----\n1g1\n-----END CERTIFICATE-----\n"
 HOSTS = ("db1", "db2")
 
 

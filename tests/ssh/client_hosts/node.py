@@ -15,9 +15,8 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 from tests.helpers.directory import Place
 from tests.helpers.world import KilledError
-from tests.walk.stack import pems
 
-CA = pems(["1g1"])
+CA = "-----BEGIN CERTIFICATE-----\n1g1\n-----END CERTIFICATE-----\n"
 URLS = ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
 NAME = "app on h"
 

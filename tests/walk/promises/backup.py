@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from tests.walk.contents import meanings
 from tests.walk.world import World
 
 if TYPE_CHECKING:
@@ -14,6 +15,6 @@ def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     if outcome.line[0] != "status" or outcome.code or applied is None:
         return
     for name in after.serving:
-        setup = after.meanings.get(after.machines[name].setup, after.machines[name].setup)
+        setup = meanings.get(after.machines[name].setup)
         if name in applied.names and setup != applied.setup:
             yield f"promise: status has succeeded, but {name} has '{setup}', not '{applied.setup}'"

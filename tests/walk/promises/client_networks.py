@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 from typing import TYPE_CHECKING
 
+from tests.walk.configuration import CLIENT_HOSTS, client_address
 from tests.walk.connections import is_allowed
-from tests.walk.stack import CLIENT_HOSTS, client_address
 from tests.walk.world import World
 
 if TYPE_CHECKING:

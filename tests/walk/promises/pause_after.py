@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from tests.walk.stack import file_set
+from tests.walk.contents import wanted_files
 from tests.walk.world import World
 
 if TYPE_CHECKING:
@@ -16,7 +16,7 @@ def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
         return
     if "pause_after does not apply, because" in outcome.progress:
         return
-    wanted = file_set(after.configuration, after.stack, after.stack.begun).restart
+    wanted = wanted_files(after.stack.file_sets).restart
 
     def members(world: World, *, with_change: bool) -> set[str]:
         active = {name: world.machines[name].current for name in names}

@@ -12,11 +12,13 @@ if TYPE_CHECKING:
 def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     if not before.configuration.protect_data or before.is_deletion_confirmed:
         return
+    if outcome.line[1:2] == ("refresh",):
+        return  # it only forgets a volume that is gone
     has_passed_checks = before.stack.applied and not (before.stack.client_files or before.stack.last_backup)
-    if outcome.line[1:] == ("destroy",) and has_passed_checks:
+    if outcome.line[1:2] == ("destroy",) and has_passed_checks:
         return  # Pulumi runs no command of ours before it continues an interrupted destroy
     for name in sorted(before.stack.vms.keys() - after.stack.vms.keys()):
-        if not before.stack.vms[name].is_unprotected_by_hand:
+        if name not in before.stack.unprotected_by_hand:
             yield f"promise: the data volume of {name} was deleted, although machine.protect_data is true"
         if before.stack.vms[name].is_protected:
             yield f"promise: the protected data volume of {name} was deleted"

@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from etcd_cluster.state.desired import FileSet
+from tests.walk.certificates import authorities_in
+from tests.walk.contents import Contents
 from tests.walk.world import World
 
 if TYPE_CHECKING:
@@ -24,12 +25,12 @@ def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
 
 def _previous_cas(world: World) -> set[str]:
     """Return the CAs that a rotation replaces, or the present one if there is no rotation."""
-    phase = world.stack.completed
+    phase, own = world.stack.completed, f"{world.stack.number}g"
+    trusted = {name for one in world.machines.values() if one.current for name in _client_cas(one.current)}
     if phase.adopted:
-        return set(world.stack.adopted.authorities["peer"])
-    return {f"{world.stack.authority}g{phase.generation - (phase.phase != 'done')}"}
+        return {name for name in trusted if not name.startswith(own)}
+    return {name for name in trusted if name.startswith(f"{own}{phase.generation - (phase.phase != 'done')}")}
 
 
-def _client_cas(files: FileSet) -> set[str]:
-    trusted = files.credentials.split("-")[1].split("+")
-    return set(trusted[-1:] if "-revoked" in files.credentials else trusted)
+def _client_cas(files: Contents) -> set[str]:
+    return set(authorities_in(files.files["client-ca"]))
