@@ -2,7 +2,7 @@
 
 import re
 import shlex
-from functools import cache
+from collections.abc import Iterable
 from pathlib import Path
 
 from etcd_cluster.shell import library
@@ -21,8 +21,7 @@ ACTIVITIES = {
 _STAGE_LINE = re.compile(r"^(INSTALL_MEMBER=|begin_stage |  resume_package ).*\n", re.MULTILINE)
 
 
-@cache
-def as_stages(names: tuple[str, ...]) -> str:
+def as_stages(names: Iterable[str]) -> str:
     """Join the named scripts and their library parts into one script that reports its failure."""
     texts = [library.source_line("for_install"), library.source_line("stages")]
     for name in names:

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from functools import partial
-from weakref import WeakKeyDictionary
 
 import pulumi
 
@@ -35,8 +34,7 @@ class HostUse:
     value: object
 
 
-# One process can run several stacks. A plugin has no root resource, and serves one run.
-_clusters_of_stacks: WeakKeyDictionary[pulumi.Resource, list[LateSpec]] = WeakKeyDictionary()
+# A plugin has no root resource, and serves one run.
 _clusters_of_plugin: list[LateSpec] = []
 
 
@@ -88,8 +86,10 @@ def advice_for_configuration(spec: ClusterSpec) -> AbstractContextManager[None]:
 
 
 def _clusters_of_program() -> list[LateSpec]:
+    # One process can run several stacks. The clusters refer to their root resource, so even a weak
+    # dictionary here would keep every finished run in memory.
     stack = pulumi.runtime.get_root_resource()
-    return _clusters_of_stacks.setdefault(stack, []) if stack else _clusters_of_plugin
+    return vars(stack).setdefault("_etcd_clusters", []) if stack else _clusters_of_plugin
 
 
 async def refuse_shared_hosts(

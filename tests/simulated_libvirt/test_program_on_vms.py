@@ -14,8 +14,10 @@ from typing import Any
 import asyncssh
 import pytest
 
+from etcd_cluster.components.hosts.libvirt import misplaced_vms
 from etcd_cluster.hypervisors.console import describe_vm
 from etcd_cluster.stack import export
+from etcd_cluster.stack.pulumi_run import PulumiRun
 from etcd_cluster.workflows.members.vm_address import free_address, parse_vm_address, reserve_address
 from tests.components.stacks import RELEASE, virtual
 from tests.helpers.program import PROJECT
@@ -84,8 +86,9 @@ class World:
             patch.setattr(asyncssh, "connect", find_no_route)
             patch.setattr(asyncio, "open_connection", find_no_route)
             patch.setattr(export, "export_stack", lambda _, secrets: self.stack.export(show_secrets=secrets))
+            patch.setattr(misplaced_vms, "current_run", lambda: PulumiRun(subcommand=verb))  # Pulumi has no process
             result = self.stack.run(verb, program, providers, **options)
-        assert bool(result.errors) == fails, (result.errors, result.messages)
+        assert bool(result.errors) == fails, "\n".join([repr(result.errors), *(one.text for one in result.messages)])
         return result
 
 

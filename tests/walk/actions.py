@@ -78,6 +78,7 @@ CLIENT_TASKS = {
 DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "confirm_loss", "confirm_deletion", "adopt_in_new_stack"}
 HOST_TASKS = {"speed_up_host", "repair_login", "mount_for_writing", "repair_findings"}
 VALUED = ("--from", "--lost")
+KEYS_OF_TASKS = {"keep_feature": {"keeps_gateway": True}, "skip_check": {"skipped": ("domain",)}}
 
 
 def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
@@ -101,11 +102,21 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
             return repairs_of_hosts(world, (name for name, one in world.machines.items() if one.login == "is slow"))
         case ByHand():
             return _task(world, action, line)
-        case BringBack() if any(not world.hypervisors[uri].is_reachable for uri in world.uris.values()):
-            return start_hypervisors(world)
         case BringBack():
-            machines = [world.machines[name] for name in action.members]
-            return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
+            return _bring_back(world, action.members)
+        case _:
+            return _edit_or_work_on_hosts(world, action)
+
+
+def _bring_back(world: World, names: Iterable[str]) -> list[Work] | None:
+    if any(not world.hypervisors[uri].is_reachable for uri in world.uris.values()):
+        return start_hypervisors(world)
+    machines = [world.machines[name] for name in names]
+    return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
+
+
+def _edit_or_work_on_hosts(world: World, action: fixes.Action) -> list[Work] | None:
+    match action:
         case SwitchOff() | ReplaceHosts() | OnHost() | MoveAway():
             works = [_on_host(world, action, name) for name in action.members]
         case Mount() | FreeSpace() | WriteHostKey() | CopyFile():
@@ -144,6 +155,10 @@ def uri_corrections(world: World) -> list[Work] | None:
 def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task in ADOPTION_TASKS:
         return _adoption_task(world, action)
+    if action.task == "rename_client":
+        return [partial(_rename_clients, world)]
+    if action.task in KEYS_OF_TASKS:
+        return [partial(_set, world, **KEYS_OF_TASKS[action.task])]
     if action.task == "read_journal":
         return _causes_in_journal(world, [world.machines[name] for name in action.members])
     if action.task == "repair_findings" and (failed := _failed_disks(world, action.members)):
@@ -314,10 +329,6 @@ def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
     match action.task:
         case "stop_clients" | "set_backup_password":  # the model has no passwords
             return []
-        case "rename_client":
-            return [partial(_rename_clients, world)]
-        case "skip_check":
-            return [partial(_set, world, skipped=("domain",))]
         case "repair_virsh":
             return start_hypervisors(world)
         case "add_former_members":

@@ -22,7 +22,8 @@ LONGEST = 30  # commands
 def lead_out(world: World, first: Line) -> None:
     """Follows the advice from this command on until the cluster is healthy; BrokenLawError if it does not get there."""
     world.history.append("the administrator begins")
-    known, certain = world.writes, _follow(world, first)
+    known, certain = world.writes, _certain_writes(world)
+    certain |= _follow(world, first)
     if world.is_destroyed:
         return
     if unhealthy := [name for name in world.configuration.names if not world.serves(name)]:
@@ -57,7 +58,7 @@ def has_data_left(world: World) -> bool:
 def _certain_writes(world: World) -> frozenset[int]:
     """The writes that no advice may lose, because the cluster can get its quorum back. A restore is agreed loss."""
     cluster = world.clusters.get(world.in_use)
-    if cluster is None or any(machine.restore.begun for machine in world.machines.values()):
+    if cluster is None or (world.is_restoring and not any(map(world.serves, cluster.joined))):
         return frozenset()
     able = [name for name in cluster.voters if world.machines[name].good_data and world.cluster_of(name) is cluster]
     if 2 * len(able) <= len(cluster.voters):
@@ -66,14 +67,14 @@ def _certain_writes(world: World) -> frozenset[int]:
 
 
 def _follow(world: World, first: Line) -> set[int]:
-    """Follow the advice, and return the writes that it had to keep at any time.
+    """Follow the advice, and return the writes that a restored cluster has accepted meanwhile.
 
     This ends when `pulumi up` has succeeded, and `status` has nothing to say after it, or when a destroy has.
     """
     certain: set[int] = set()
     waiting: list[Work] = [first]
     visited: set[tuple[int, Line, Fix]] = set()
-    is_applied = False
+    is_applied, typed = False, 0
     while waiting and not world.is_destroyed:
         step, *waiting = waiting
         if callable(step):
@@ -81,8 +82,11 @@ def _follow(world: World, first: Line) -> set[int]:
             settle(world)
             continue
         state = state_of(world)
-        certain |= _certain_writes(world)
+        if any('"origin": {' in world.machines[name].identity for name in world.serving):
+            certain |= _certain_writes(world)
         outcome = command(world, *step)
+        if (typed := typed + 1) > 3 * LONGEST:
+            raise BrokenLawError("law 4: the commands succeed, but never come to an end")
         visit = state, step, outcome.fix  # the state leaves out what the stack has recorded
         is_applied = (is_applied and step == STATUS) or (step == UP and not outcome.code)
         if _is_signature_requested(world, outcome):

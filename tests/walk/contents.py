@@ -15,7 +15,7 @@ certificates: dict[str, Mapping[str, str]] = {}  # the public files of credentia
 
 
 class Contents(FileSet):
-    """A file set in plain words. Its credentials are the CA of its certificates, the trusted ones, and peculiarities."""
+    """A file set in plain words. Its credentials are the signing CA, the trusted CAs, and any peculiarities."""
 
     names: FileSet
 

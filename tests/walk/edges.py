@@ -91,7 +91,7 @@ STAND_INS = {
     "etcd_cluster.stack.defaults:_has_safe_defaults": _was_created_with_safe_defaults,
     "etcd_cluster.components.cluster.promotion:datetime": _Clock,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
-    # The engine runs one command at a time, and repeats one that waits for another. Each starts too late to share facts.
+    # The engine runs one command at a time, and repeats one that waits for another. So commands share no facts.
     "etcd_cluster.cli.shared.gate:change_under_lock": _without_lock,
     "etcd_cluster.stack.cache:STARTED_AT": math.inf,
     "etcd_cluster.preflight.run:STARTED_AT": math.inf,

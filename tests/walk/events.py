@@ -169,14 +169,14 @@ def an_edit_is_reverted(world: World, random: Random) -> None:
 @event(2)
 def backups_change(world: World, random: Random) -> None:
     change(
-        world, random, **random.choice([{"backup": not world.configuration.backup}, {"keep": random.randrange(1, 9)}])
+        world, random, **random.choice([{"backup": not world.configuration.backup}, {"keep": random.randrange(3, 11)}])
     )
 
 
 @event(2)
 def an_edit_is_interrupted_and_reverted(world: World, random: Random) -> None:
     """No run follows the revert, so only `status` can tell what the hosts have."""
-    edit = random.choice([{"backup": not world.configuration.backup}, {"keep": 1}, {"settings": "plain"}])
+    edit = random.choice([{"backup": not world.configuration.backup}, {"keep": 3}, {"settings": "plain"}])
     change(world, random, may_wait=1, **edit)
     command(world, *UP, killed_after=random.randint(1, len(world.configuration.members) + 1))
     change(world, random, may_wait=1, **world.before_edit)

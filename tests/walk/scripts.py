@@ -162,8 +162,13 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         """Return the facts of a host that passes every check."""
         machine = self.machine
         facts = {
-            **{"os": "Debian GNU/Linux 12", "systemd": 252, "architecture": "x86_64", "hostname": self.name},
-            **{"memory": 64 * 1024**2, "address": self.world.address(self.name), "write": 0.001},
+            "os": "Debian GNU/Linux 12",
+            "systemd": 252,
+            "architecture": "x86_64",
+            "hostname": self.name,
+            "memory": 64 * 1024**2,
+            "address": self.world.address(self.name),
+            "write": 0.001,
             "disk": f"{500 * GIB} ext4 {DATA}",
             "mark": "identity.json" * bool(machine.identity),
             "ours": "1" * bool(machine.running),

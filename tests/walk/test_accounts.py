@@ -1,17 +1,14 @@
-"""Authentication meets all other features. WALKS=1000 runs more walks, SEED=17 repeats one."""
+"""Authentication meets all other features."""
 
 import pytest
 
-from tests.helpers.bounds import walk_seeds
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
-from tests.walk.events import ACCOUNT_EVENTS, EVENTS, enable_by_hand, lose_state
+from tests.walk.events import enable_by_hand, lose_state
 from tests.walk.histories import add_m4, assert_leads_out, cluster, configure, delete_data, lose_host
 from tests.walk.users import Users
-from tests.walk.walk import walk
 from tests.walk.world import World
 
-SEEDS = walk_seeds(quick=3, full=12)
 RESTORE = ("restore", "--yes", "--from", "latest")
 
 
@@ -24,12 +21,6 @@ def enabled_by_hand(**keys: object) -> World:
     enable_by_hand(world, "m1")
     settle(world)
     return world
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", SEEDS)
-def test_no_command_breaks_a_law_in_walks_with_authentication(seed: int) -> None:
-    walk(seed, set(), EVENTS | ACCOUNT_EVENTS, authentication=True if seed % 3 else None)
 
 
 @pytest.mark.slow

@@ -4,9 +4,8 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.helpers.bounds import KILL_STEP, walk_seeds
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.commands import KILLED, UP, command
-from tests.walk.events import ADOPTION_EVENTS, EVENTS
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -19,7 +18,6 @@ from tests.walk.histories import (
     remove_m1,
 )
 from tests.walk.program.state import Stack
-from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
 
@@ -91,12 +89,6 @@ def test_advice_leads_out_of_a_fault_while_members_have_their_former_certificate
     world = adopted()
     fault(world)
     assert_leads_out(world)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", walk_seeds(quick=4, full=20))
-def test_no_command_breaks_a_law_in_walks_with_many_adoptions(seed: int) -> None:
-    walk(seed, set(), EVENTS | ADOPTION_EVENTS)
 
 
 @pytest.mark.parametrize(("replace", "phase"), [(True, "trust"), (False, "done")])

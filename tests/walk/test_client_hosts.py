@@ -6,14 +6,14 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.helpers.bounds import KILL_STEP, walk_seeds
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.certificates import authorities_in
 from tests.walk.client_histories import ALL, processes, status_of, steps, up, with_clients
 from tests.walk.client_hosts import MANIFEST, endpoints, kubeadm_config, members_in, url, working, write_kubeadm_config
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import CLIENT_HOSTS, Configuration, Declared
 from tests.walk.etcd import settle
-from tests.walk.events import CLIENT_EVENTS, EVENTS, lose_state
+from tests.walk.events import lose_state
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -28,10 +28,8 @@ from tests.walk.histories import (
     remove_m1,
 )
 from tests.walk.program.company import root_certificate
-from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
-SEEDS = walk_seeds(quick=3, full=24)
 RESTORE = ("restore", "--yes", "--from", "m1")
 
 
@@ -326,13 +324,6 @@ def test_a_run_that_is_killed_anywhere_is_finished(change: Callable[[World], Non
             break
         assert_leads_out(world)
     assert changes > 12
-
-
-@pytest.mark.slow
-def test_no_command_breaks_a_law_in_walks_with_clients() -> None:
-    solved = set()
-    for seed in SEEDS:
-        walk(seed, solved, EVENTS | CLIENT_EVENTS, clients=CLIENT_HOSTS)
 
 
 def test_a_client_that_has_lost_its_endpoints_is_not_reloaded_for_a_certificate_alone() -> None:

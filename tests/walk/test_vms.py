@@ -5,11 +5,11 @@ import re
 import pytest
 
 from etcd_cluster.workflows.members import guard, shutdown
-from tests.helpers.bounds import KILL_STEP, bound
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.commands import KILLED, UP, command
 from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
-from tests.walk.events import EVENTS, enable_by_hand, on_vms
+from tests.walk.events import enable_by_hand
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -21,7 +21,6 @@ from tests.walk.histories import (
     remove_m1,
 )
 from tests.walk.laws import BrokenLawError
-from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
 ALL = ["m1", "m2", "m3"]
@@ -253,12 +252,6 @@ def test_a_deleted_vm_stays_first_if_that_run_is_killed_too() -> None:
             return
         assert (command(copy, *UP).code, copy.serving) == (0, ALL), str(copy)
     pytest.fail("the run does not end")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(7, bound(quick=10, full=15)))  # other seeds meet the expected failures above
-def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:
-    walk(seed, set(), on_vms(EVENTS), vms=Hardware())
 
 
 def test_the_advice_leads_out_of_a_rebuild_while_the_tools_are_locked_out(world: World) -> None:

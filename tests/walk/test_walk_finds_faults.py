@@ -117,9 +117,9 @@ CASES = {
     ),
     "a destroy deletes data after on_leave was reverted": Case(
         events.pulumi_destroy,
-        8,
+        51,
         {"workflows.members.vacate.may_delete_data": lambda _: True},
-        "law 3: the only copy",
+        "promise: the data of m. was deleted",
     ),
     "a destroy stops a half-adopted cluster": Case(
         events.pulumi_destroy,
@@ -135,7 +135,7 @@ CASES = {
     ),
     "an unfinished destroy is not recognized": Case(
         events.a_destroy_is_interrupted,
-        22,
+        1,
         {
             "stack.clusters.destroy_stage": lambda *_: "",
             "components.stack.protection.destroy_stage": lambda *_: "",
@@ -168,20 +168,20 @@ CASES = {
     ),
     "a reverted adoption skips the phase 'sign'": Case(
         events.the_end_of_an_adoption_is_killed_and_reverted,
-        0,
+        3,
         {"plan.adoption.phases._must_sign_again": lambda *_, **__: False},
         "law 4: a dead end",
     ),
     "the rollback of an interrupted update restores revoked files": Case(
         events.a_revocation_is_killed_while_a_client_is_broken,
-        5,
+        27,
         {"apply.client_hosts.update._ClientChange._unusable": property(revoked_in_this_run)},
         "law 3: the client on db1 has got its revoked certificate back",
         WITH_CLIENTS,
     ),
     "a renamed API server keeps its connections": Case(
         events.the_clients_are_renamed,
-        0,
+        7,
         {"plan.client_hosts.updates.has_other_user": lambda *_: False},
         "law 3: the client on cp",
         WITH_CLIENTS,
@@ -251,7 +251,7 @@ CASES = {
     ),
     "a cluster cannot be taken out of its program": Case(
         events.the_cluster_is_taken_out_of_its_program,
-        0,
+        4,
         {"stack.roster.is_cluster_kept": lambda _: True},
         "law 4: the advice leads in a circle",
         {"in_program": True},

@@ -361,7 +361,7 @@ def test_authentication_is_enabled_once_while_a_host_is_down(scripts: list) -> N
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "kill_points"),
-    [({"suffix": "-b"}, 38), ({"networks": WRONG_NETWORKS}, 6), ({"generation": 2, "revoke": True}, 28)],
+    [({"suffix": "-b"}, 37), ({"networks": WRONG_NETWORKS}, 5), ({"generation": 2, "revoke": True}, 27)],
 )
 def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict, kill_points: int) -> None:
     first = with_users()

@@ -37,9 +37,10 @@ def access_findings(observation: Observation, desired: Desired) -> Iterator[Clus
     for client in observation.rejected:
         message = f"this client cannot connect: {client}"
         yield ClusterFinding(kind="rejected_client", message=message, fix=(NEW_FILES,))
-    is_managed = desired.authentication is not None  # then the plan has the fix
+    is_managed = desired.authentication is not None
     if denied := denied_users(observation, desired):
-        fix = () if is_managed else UNLOCK
+        # The plan can be empty: a killed run may have issued a certificate, and recorded no user.
+        fix = (fix_option(UP),) if is_managed else UNLOCK
         yield ClusterFinding(kind="denied", message=denial_text(denied), fix=fix)
     observed = observation.authentication
     if observed and not is_managed and (observed.is_enabled or observed.is_denied):

@@ -23,6 +23,7 @@ from etcd_cluster.state.recorded import LOCAL_COMMAND
 from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, S3, existing, recorded_state
 from tests.config.fixtures import FakeFiles
+from tests.stack import two_clusters
 
 RAW = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
 SPEC = parse(RAW, secrets=["backup"], files=FakeFiles())
@@ -152,6 +153,10 @@ def test_the_stack_keeps_its_previous_names_and_authorities_for_the_files_of_col
 def pre_destroy(version: str = VERSION, **variables: str) -> subprocess.CompletedProcess[str]:
     local_commands.note_installation()
     argv = [*local_commands.interpreter(), local_commands.subcommand_line("pre-destroy", "new", version)]
+    write("state.json", json.dumps(two_clusters.stack(two_clusters.component(two_clusters.wanted("c", by_name=False)))))
+    write("bin/pulumi", '#!/bin/sh\ncase "$*" in *export*) cat state.json ;; *) echo new ;; esac\n')
+    Path("bin/pulumi").chmod(0o755)
+    variables["PATH"] = f"{Path('bin').resolve()}:{os.environ['PATH']}"
     stdin = own_files().model_dump_json()
     return subprocess.run(argv, input=stdin, env=os.environ | variables, capture_output=True, text=True)
 
@@ -163,8 +168,7 @@ def test_a_destroy_deletes_the_own_clients_under_every_name() -> None:
         write_client(f".clients/{directory}")
     write_client(".clients/old/admin", "theirs")
     done = pre_destroy()
-    assert done.returncode == 0
-    assert "not checked whether" in done.stderr, "this test has no stack"
+    assert done.returncode == 0, done.stderr
     assert keys() == [".clients/old/admin", ".clients/other/admin"]
     assert not Path(".clients/new").exists()
 

@@ -96,8 +96,8 @@ class Stack:
 
     @property
     def records(self) -> dict[str, Properties]:
-        """The outputs from which later runs learn what has happened. Providers own those of libvirt's resources."""
-        own = (one for one in self.pulumi.resources if not one.type.startswith("libvirt:"))
+        """The outputs from which later runs learn what has happened. Pulumi itself refreshes those of libvirt."""
+        own = (one for one in self.pulumi.resources if "libvirt" not in one.type.split(":"))
         return {one.urn: one.outputs for one in own if one.outputs}
 
     @per_state
