@@ -80,7 +80,7 @@ def _chain(
     is_in_use = _is_in_use(state, generation)
     if is_in_use and not recorded and _self_signed_text(state, suffix):
         return None
-    request = state.recorded(REQUEST, f"{suffix}-request").outputs.get("certRequestPem")
+    request = _recorded_request(state, plane, generation)
     path = authority_file(folder or "", plane, generation, "crt")
     answer = _read_answer(path) if folder and request else None
     if answer is not None:
@@ -91,16 +91,16 @@ def _chain(
         unread = _unread_issuers(recorded, plane) if recorded and is_in_use else ()
         try:
             chain = company_answer.checked_chain(
-                answer, str(request), names, datetime.now(UTC), needs_root=needs_root, unread=unread
+                answer, request, names, datetime.now(UTC), needs_root=needs_root, unread=unread
             )
         except company_answer.AnswerError as error:
-            write_request(str(folder), plane, generation, str(request))
+            write_request(str(folder), plane, generation, request)
             raise messages.RefusedRunError(f"{path} {error}.") from None
     elif not (is_in_use and recorded):
         return UNSIGNED if folder else None
     elif generation == now.generation:
-        if folder:
-            write_request(folder, plane, generation, request or "")
+        for one in PLANES if folder else ():  # the error asks for both
+            write_request(str(folder), one, generation, _recorded_request(state, one, generation))
         raise messages.RefusedRunError(_lost_files_error(generation))
     elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
         return None  # recover without the company: self-sign with the same key
@@ -118,6 +118,11 @@ def _unread_issuers(chain: CompanyChain, plane: Plane) -> tuple[str, ...]:
     A cluster works even if Go cannot parse them, and releases before 0.8.0 accepted them.
     """
     return chain.issuers if plane == "peer" else chain.issuers[-1:]
+
+
+def _recorded_request(state: RecordedState, plane: Plane, generation: int) -> str:
+    request = state.recorded(REQUEST, f"{authority_suffix(plane, generation)}-request")
+    return str(request.outputs.get("certRequestPem") or "")
 
 
 def _recorded_chain(state: RecordedState, suffix: str) -> tuple[CompanyChain | None, str]:
