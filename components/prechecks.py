@@ -50,10 +50,12 @@ class PreparedRun:
     signatures: Signatures
     uploads: Mapping[str, Upload]
     departures: Departures
+    earlier: list[LateSpec]  # the clusters that the program has created before this one
 
 
 def prepare_run(late: LateSpec, state: RecordedState) -> PreparedRun:
     """Run the checks that need no Outputs, and fetch the releases. Raise RunError on a refusal."""
+    earlier = neighbours.add_cluster(late)  # first: a duplicate name reads another's state
     with reviewed_refusals(late.spec.name, partial(known_changes, late, state)):
         adoption, phases = _settle_configuration(late, state)
     state = without_deleted_vms(late.spec, state)
@@ -65,6 +67,7 @@ def prepare_run(late: LateSpec, state: RecordedState) -> PreparedRun:
         signatures=read_signatures(late.spec, state, phases),
         uploads=files_to_upload(late.spec),
         departures=Departures(late, state),
+        earlier=earlier,
     )
 
 
@@ -106,11 +109,10 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
         signatures=run.signatures,
         adopted=adoption.authorities,
     )
-    earlier = neighbours.add_cluster(late)
 
     async def check() -> list[pulumi.Resource]:
         neighbours.warn_of_hidden_keys(late)
-        await neighbours.refuse_shared_hosts(late, earlier, state)
+        await neighbours.refuse_shared_hosts(late, run.earlier, state)
         with reviewed_refusals(late.spec.name, partial(known_changes, late, state)):
             await refuse_blocked_replacements(late, state)
             await handle_low_parallelism(late, state)
