@@ -57,7 +57,7 @@ def explained_errors() -> Iterator[None]:
         yield
     except OSError as error:
         raise messages.run_error(
-            f"{error.filename or 'a file'} cannot be written on this machine: {error.strerror}. "
+            f"this machine cannot write {error.filename or 'a file'}: {error.strerror}. "
             f"Check its permissions and the free space, then run {quoted_pulumi('up')} again"
         ) from None
 
