@@ -313,6 +313,8 @@ def _shell(world: World, name: str, command: str) -> Work | None:
     match command.split():
         case ["systemctl", "disable", "--now", "etcd", *_]:
             return partial(_disable, machine)
+        case ["systemctl", "disable", "etcd", "&&", "systemctl", "poweroff"]:
+            return lambda: (_disable(machine), _switch_off(machine))
         case ["systemctl", "start", *_]:
             return machine.start
         case ["systemctl", "stop", *_]:

@@ -24,7 +24,7 @@ from tests.walk.layout import check_once, check_output
 from tests.walk.program.providers import run_command
 from tests.walk.program.verbs import note_switches, type_pulumi
 from tests.walk.recovery_folder import recovery_folder
-from tests.walk.states import seen_states, state_of
+from tests.walk.states import state_of
 from tests.walk.vms import update_libvirt
 from tests.walk.world import World
 
@@ -78,7 +78,6 @@ def command(
     if line[:2] == UP and not outcome.code:
         kubeadm_init(world)
     write(world)
-    seen_states.add(state_of(world))
     return outcome
 
 

@@ -1,4 +1,4 @@
-"""Tells the states of a walk apart, to count them and to find circles. Numbers that only count up are left out."""
+"""Tells the states of a walk apart, to find circles and repeated work. Numbers that only count up are left out."""
 
 from collections.abc import Hashable, Iterator
 
@@ -7,8 +7,6 @@ from tests.walk.configuration import host_key
 from tests.walk.contents import meanings
 from tests.walk.program.state import RecordedVm
 from tests.walk.world import Data, Machine, World
-
-seen_states: set[int] = set()
 
 
 def state_of(world: World) -> int:

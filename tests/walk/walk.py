@@ -11,7 +11,7 @@ from tests.walk.etcd import settle, write
 from tests.walk.events import EVENTS, Event
 from tests.walk.laws import DESTROY
 from tests.walk.new_worlds import after_first_run, new_world
-from tests.walk.states import seen_states, state_of
+from tests.walk.states import state_of
 from tests.walk.world import World
 
 LENGTH = 8  # events
@@ -100,4 +100,3 @@ def _happen(world: World, random: Random, events: Mapping[Event, int]) -> None:
             break
     settle(world)
     write(world)
-    seen_states.add(state_of(world))
