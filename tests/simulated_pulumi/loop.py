@@ -35,6 +35,8 @@ class SimulatedLoop(asyncio.BaseEventLoop):
         returned = self.create_future()
 
         def call() -> None:
+            if returned.cancelled():
+                return
             try:
                 with _as_other_thread():
                     returned.set_result(function(*arguments))
@@ -46,7 +48,15 @@ class SimulatedLoop(asyncio.BaseEventLoop):
             value = await returned
             return await value if inspect.iscoroutine(value) else value
 
-        return self.create_task(result())
+        def close(_task: asyncio.Task) -> None:
+            """End a coroutine that a cancelled task has not started. Otherwise Python warns during a later test."""
+            has_result = returned.done() and not returned.cancelled() and not returned.exception()
+            if has_result and inspect.iscoroutine(returned.result()):
+                returned.result().close()
+
+        task = self.create_task(result())
+        task.add_done_callback(close)
+        return task
 
     def _wait(self, seconds: float | None) -> list[object]:
         if seconds != 0:

@@ -4,7 +4,6 @@ The cases are in refusals/. One case stands for its function, which can have fur
 """
 
 import ast
-import gc
 from dataclasses import replace
 
 import pytest
@@ -79,7 +78,6 @@ def test_the_tests_that_follow_a_fix_exist() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.filterwarnings("ignore:coroutine 'Monitor.* was never awaited")  # the program fails with open requests
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.history.__name__)
 def test_the_refusal_changes_nothing_and_its_fix_works(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
     user = User(monkeypatch)
@@ -100,5 +98,3 @@ def test_the_refusal_changes_nothing_and_its_fix_works(case: Case, monkeypatch: 
     assert next(history, None) is None
     run(world, *UP)
     assert set(world.serving) >= set(world.configuration.names)
-    if world.configuration.in_program or world.neighbour:
-        gc.collect()  # otherwise a later test would get that warning
