@@ -53,7 +53,7 @@ def _changes_without_preview(run: Run, arguments: Sequence[str], has_cluster: bo
     """Return the operations that would succeed. The rollout itself may refuse, if nothing changes before it."""
     world = run.world.copy()
     world.shifts = ()
-    with patch.object(run, "__dict__", vars(Run(world))), redirect_stderr(io.StringIO()):
+    with patch.dict(vars(run), vars(Run(world))), redirect_stderr(io.StringIO()):
         result = run_pulumi(run, arguments, has_cluster=has_cluster)
     return ", ".join(map(str, result.operations))
 

@@ -24,7 +24,6 @@ from tests.walk.layout import check_once, check_output
 from tests.walk.program.providers import run_command
 from tests.walk.program.verbs import note_switches, type_pulumi
 from tests.walk.recovery_folder import recovery_folder
-from tests.walk.states import state_of
 from tests.walk.vms import update_libvirt
 from tests.walk.world import World
 

@@ -6,6 +6,7 @@ import pytest
 
 from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP
+from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, UP, command
 from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
@@ -20,7 +21,7 @@ from tests.walk.histories import (
     rebuild_m1,
     remove_m1,
 )
-from tests.walk.laws import BrokenLawError
+from tests.walk.laws import DESTROY, BrokenLawError
 from tests.walk.world import Machine, World
 
 ALL = ["m1", "m2", "m3"]
@@ -113,6 +114,16 @@ def test_a_deleted_vm_comes_back_only_after_a_refresh(world: World, *, keeps_vol
     assert world.serving == ["m1", "m3"]
     refresh(world)
     assert replaced_by_up(world) == (["m2"], [] if keeps_volumes else ["m2"])
+
+
+def test_a_destroy_deletes_nothing_until_a_refresh_has_noticed_a_deleted_vm(world: World) -> None:
+    world.machines["m1"] = Machine(power="lost")
+    before = world.stack.resources.keys() - {"machine.protect_data"}  # no step comes before this marker
+    refused = command(world, *DESTROY)
+    assert "the state has the VM of m1, but libvirt does not" in refused.message
+    assert world.stack.resources.keys() >= before
+    lead_out(world, DESTROY)
+    assert world.is_destroyed
 
 
 def test_the_vm_of_a_removed_member_is_deleted_with_its_volumes(world: World) -> None:

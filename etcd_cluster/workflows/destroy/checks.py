@@ -9,12 +9,13 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 
 from etcd_cluster.advice import fixes
-from etcd_cluster.advice.actions import AGAIN, UNPROTECT, UP, Again
+from etcd_cluster.advice.actions import AGAIN, REFRESH, UNPROTECT, UP, Again
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.common.invocation import typed_command
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.config.values import UNSET
 from etcd_cluster.environments.edits import recorded_values
+from etcd_cluster.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.hypervisors.virsh import connection_error, connection_problem
 from etcd_cluster.stack import export
 from etcd_cluster.stack.clusters import RecordedCluster
@@ -22,6 +23,7 @@ from etcd_cluster.stack.deletions import DELETE_VOLUMES, read_declared_cluster, 
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.roster import read_existing_hosts
+from etcd_cluster.stack.vms import recorded_domains
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import (
     HYPERVISOR,
@@ -55,6 +57,7 @@ async def check_cluster(stack: str, cluster: RecordedCluster, known: Collection[
     if of_type(cluster.resources, HYPERVISOR):
         _refuse_protected_again(stack, cluster)
     await _require_hypervisors(cluster)
+    await _require_vms(cluster)
     await _require_logins(cluster, known)
 
 
@@ -141,3 +144,15 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
     if problems:
         end = f"Then run {typed_command()} again. Nothing was deleted."
         raise RefusalError("\n".join([*problems, end]))
+
+
+async def _require_vms(cluster: RecordedCluster) -> None:
+    """Raise RefusalError if a VM in the state is gone, because the provider fails to delete it."""
+    existing = [one for one in cluster.resources if not one.pendingReplacement]
+    domains = [one for one in recorded_domains(existing, cluster.name).values() if one.uuid]
+    vms = await read_vms(domains)
+    if gone := [name for name, vm in vms.items() if isinstance(vm, LiveVm) and vm.current is None]:
+        raise RefusalError(
+            f"the state has the VM of {', '.join(gone)}, but libvirt does not.",
+            fixes.fix_option(REFRESH, AGAIN),
+        )
