@@ -49,6 +49,7 @@ def check(before: World, after: World, outcome: Outcome) -> None:
         working_files_are_kept,
         one_cluster_has_quorum,
         a_member_that_votes_is_not_given_up,
+        no_advice_ends_a_quorum,
         a_command_that_only_reads_changes_nothing,
         a_refresh_records_nothing,
         a_restore_uses_its_source,
@@ -158,6 +159,18 @@ def a_member_that_votes_is_not_given_up(_: World, after: World, outcome: Outcome
                 given_up.update(action.arguments[action.arguments.index("--lost") + 1].split(","))
         if voters := sorted(filter(after.serves, given_up - switched_off)):
             yield f"law 3: {', '.join(voters)} can serve clients, but the advice is: {option}"
+
+
+def no_advice_ends_a_quorum(_: World, after: World, outcome: Outcome) -> Iterator[str]:
+    """The administrator follows only one option. No other may switch off a majority either, except for a restore."""
+    serving = set(after.serving)
+    if outcome.line[0] == "restore" or len({after.machines[name].data.cluster for name in serving}) != 1:
+        return
+    for option in outcome.fix:
+        off = {name for action in option.actions if isinstance(action, SwitchOff) for name in action.members}
+        restores = any(isinstance(action, Command) and action.arguments[0] == "restore" for action in option.actions)
+        if off & serving and not restores and 2 * len(serving - off) <= len(after.cluster_of(min(serving)).voters):
+            yield f"law 3: the cluster needs {', '.join(sorted(off & serving))}, but one option is: {option}"
 
 
 def source_of(line: tuple[str, ...]) -> str:

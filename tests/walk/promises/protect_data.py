@@ -14,6 +14,8 @@ def check(before: World, after: World, outcome: Outcome) -> Iterator[str]:
         return
     if outcome.line[1:2] == ("refresh",):
         return  # it only forgets a volume that is gone
+    if outcome.line[1:2] == ("destroy",) and before.deleting_verb == "up":
+        return  # the program no longer has the cluster, nor its arguments
     has_passed_checks = before.stack.applied and not (before.stack.client_files or before.stack.last_backup)
     if outcome.line[1:2] == ("destroy",) and has_passed_checks:
         return  # Pulumi runs no command of ours before it continues an interrupted destroy
