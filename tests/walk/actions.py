@@ -78,6 +78,7 @@ CLIENT_TASKS = {
 DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "confirm_loss", "confirm_deletion", "adopt_in_new_stack"}
 HOST_TASKS = {"speed_up_host", "repair_login", "mount_for_writing", "repair_findings"}
 VALUED = ("--from", "--lost")
+WITHOUT_KEY = {"pause_after": {"pause_after": 0}, "company_folder": {"company": False}}
 KEYS_OF_TASKS = {"keep_feature": {"keeps_gateway": True}, "skip_check": {"skipped": ("domain",)}}
 
 
@@ -531,8 +532,8 @@ def _edited(now: Configuration, previous: Configuration | None, action: fixes.Ac
             return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
         case RaiseKey() | SetKey(), ["settings", "quota"]:
             return now._replace(quota=now.quota + 1)
-        case RemoveKey(), ["pause_after"]:
-            return now._replace(pause_after=0)
+        case RemoveKey(), [*_, "pause_after" | "company_folder" as key]:
+            return now._replace(**WITHOUT_KEY[key])
         case SetKey(), ["authentication"]:
             return now._replace(authentication=action.value == "true")
         case SetKey(), ["probe"]:

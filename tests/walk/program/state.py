@@ -96,8 +96,9 @@ class Stack:
 
     @property
     def records(self) -> dict[str, Properties]:
-        """The outputs from which later runs learn what has happened. Pulumi itself refreshes those of libvirt."""
-        own = (one for one in self.pulumi.resources if "libvirt" not in one.type.split(":"))
+        """The outputs from which later runs learn what has happened. Those of VMs only follow libvirt."""
+        of_vms = {"libvirt", "Hypervisor", "Machine"}
+        own = (one for one in self.pulumi.resources if of_vms.isdisjoint(one.type.split(":")))
         return {one.urn: one.outputs for one in own if one.outputs}
 
     @per_state
