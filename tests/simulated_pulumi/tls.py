@@ -1,6 +1,7 @@
 """The resources of pulumi-tls, with real keys and certificates."""
 
 import base64
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -18,6 +19,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
     ssh_key_fingerprint,
 )
+from cryptography.x509.name import _ASN1Type
 
 from tests.simulated_pulumi.providers import Change, Provider
 from tests.simulated_pulumi.state import Resource
@@ -114,9 +116,15 @@ def _key(text: str) -> Any:
     return load_pem_private_key(text.encode(), None)
 
 
+def _encoding(text: str) -> _ASN1Type:
+    """Choose as Go's encoding/asn1 does."""
+    return _ASN1Type.PrintableString if re.fullmatch(r"[A-Za-z0-9 '()+,./:=?-]*", text) else _ASN1Type.UTF8String
+
+
 def _request(inputs: Properties) -> x509.CertificateSigningRequest:
     subject = inputs.get("subject", {})
-    name = x509.Name([x509.NameAttribute(oid, subject[field]) for field, oid in SUBJECT.items() if field in subject])
+    texts = {oid: subject[field] for field, oid in SUBJECT.items() if field in subject}
+    name = x509.Name([x509.NameAttribute(oid, text, _encoding(text)) for oid, text in texts.items()])
     builder = x509.CertificateSigningRequestBuilder(name)
     addresses = [x509.IPAddress(ip_address(one)) for one in inputs.get("ipAddresses", ())]
     if names := [*map(x509.DNSName, inputs.get("dnsNames", ())), *addresses]:

@@ -271,7 +271,7 @@ def _has_warning(outcome: Outcome) -> bool:
 def success_means_the_configured_rights(before: World, after: World, outcome: Outcome) -> Iterator[str]:
     """Commands know the configuration that the last `pulumi up` has recorded."""
     is_restored = outcome.line[0] == "restore" and "open the client port on" in outcome.progress
-    is_claimed = outcome.line[0] == "status" or (outcome.line[:2] == ("pulumi", "up") and not _has_warning(outcome))
+    is_claimed = outcome.line[0] == "status" or outcome.line[:2] == ("pulumi", "up")
     if outcome.code or not after.stack.root_tools or not (is_claimed or is_restored):
         return
     if "--abort" in outcome.line or any(one.restore.undo == "impossible" for one in before.machines.values()):
@@ -280,6 +280,8 @@ def success_means_the_configured_rights(before: World, after: World, outcome: Ou
     if desired.authentication is None:
         return
     users = after.machines[after.serving[0]].data.users
+    if _has_warning(outcome) and not (users.is_enabled and desired.authentication):
+        return  # switching it needs a restart of every member
     if users.is_enabled != desired.authentication:
         yield f"law 2: the command has succeeded, but authentication is {'on' if users.is_enabled else 'off'}"
     for user in desired.users:

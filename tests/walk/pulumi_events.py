@@ -77,15 +77,18 @@ def the_company_signs_the_next_cas(world: World, random: Random) -> None:
     completed = world.stack.completed
     if not world.stack.rollout or completed.phase != "done":
         return
-    change(world, random, may_wait=0, company=True, generation=completed.generation + 1, revoke=random.random() < 0.5)
+    before = {"generation": world.configuration.generation, "revoke": world.configuration.revoke}
+    change(world, random, may_wait=0, company=True, generation=completed.generation + 1, revoke=random.random() < 0.2)
     sign_requests(world)
     world.history.append("the company signs the requests")
+    if random.random() < 0.5:
+        change(world, random, may_wait=1, revoke=True)
     if world.nodes and random.random() < 0.5:
         world.history.append(events.a_client_breaks(world, random))
     for _ in range(random.randint(1, 3)):
         pulumi_up(world, random)
     if random.random() < 0.4:
-        change(world, random, **world.before_edit | {"company": True})
+        change(world, random, **before)
 
 
 PULUMI_EVENTS: dict[Event, int] = {

@@ -107,7 +107,7 @@ def share_a_client_whose_ca_has_a_reencoded_subject(user: User) -> Iterator[Worl
     world.checks_previews = True
     user.write_program(*BOTH, "c.client_for_both('app', d)")
     yield world
-    sign_again(user, world, _ASN1Type.PrintableString)  # as in the requests of the real tls provider
+    sign_again(user, world, _ASN1Type.PrintableString)
 
 
 @case("pki/company.py:read_signatures", says="have generation 2 signed under the same root")
