@@ -164,10 +164,13 @@ def a_member_that_votes_is_not_given_up(_: World, after: World, outcome: Outcome
 def no_advice_ends_a_quorum(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     """The administrator follows only one option. No other may switch off a majority either, except for a restore."""
     serving = set(after.serving)
+    # Only the user can know whether the other hosts still run.
+    seen = {name for name in after.configuration.names if after.machines[name].is_accessible}
     if outcome.line[0] == "restore" or len({after.machines[name].data.cluster for name in serving}) != 1:
         return
     for option in outcome.fix:
         off = {name for action in option.actions if isinstance(action, SwitchOff) for name in action.members}
+        off &= seen
         restores = any(isinstance(action, Command) and action.arguments[0] == "restore" for action in option.actions)
         if off & serving and not restores and 2 * len(serving - off) <= len(after.cluster_of(min(serving)).voters):
             yield f"law 3: the cluster needs {', '.join(sorted(off & serving))}, but one option is: {option}"
