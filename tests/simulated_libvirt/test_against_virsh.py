@@ -31,6 +31,10 @@ NODE = f"""<node>
 <pool type='dir'><name>default</name><target><path>{FOLDER}</path></target>
   <volume><name>data</name><capacity>{GIB}</capacity></volume></pool>
 </node>"""
+TEST_DRIVER = "xmlns:test='http://libvirt.org/schemas/domain/test/1.0'"
+SAVED_NODE = NODE.replace("<domain ", f"<domain {TEST_DRIVER} ").replace(
+    "</domain>", "<test:runstate>5</test:runstate><test:hasmanagedsave>yes</test:hasmanagedsave></domain>"
+)
 HOST = ("ip-dhcp-host", f"<host mac='{MAC}' name='a' ip='192.0.2.11'/>", "--live", "--config")
 ADD, DELETE = (("net-update", "default", verb, *HOST) for verb in ("add", "delete"))
 STOP = ("destroy", "vm")
@@ -40,7 +44,6 @@ CHANGES: dict[str, list[VirshCommand]] = {
     "resumed": [("suspend", "vm"), ("resume", "vm")],
     "shut down": [("shutdown", "vm"), STOP],
     "started twice": [("start", "vm")],
-    "saved": [("managedsave", "vm"), ("undefine", "vm")],
     "transient": [("undefine", "vm")],
     "undefined": [STOP, ("undefine", "vm")],
     "reserved": [ADD],
@@ -71,15 +74,18 @@ PARSERS: dict[VirshCommand, Callable[[str], object]] = {
 
 
 @pytest.fixture
-def ask_both(tmp_path: Path) -> Callable[[Callable[[str], Awaitable[Any]]], tuple[Any, Any]]:
+def ask_both(tmp_path: Path) -> Callable[..., tuple[Any, Any]]:
     """Return a function that asks the real and the simulated virsh about equal hypervisors."""
-    (tmp_path / "node.xml").write_text(NODE)
     uri, hypervisor = f"test://{tmp_path}/node.xml", Hypervisor()
     disks = {"vda": hypervisor.create_volume("default", "data", GIB).path}
     hypervisor.define(Domain(uuid=UUID, name="vm", description="a & b", disks=disks, mac=MAC, network="default"))
     hypervisor.start("vm", NoGuests())
 
-    def ask(question: Callable[[str], Awaitable[Any]]) -> tuple[Any, Any]:
+    def ask(question: Callable[[str], Awaitable[Any]], *, is_saved: bool = False) -> tuple[Any, Any]:
+        # The real `virsh managedsave` sometimes waits forever for a job that has ended at once, as here.
+        (tmp_path / "node.xml").write_text(SAVED_NODE if is_saved else NODE)
+        if is_saved:
+            run_virsh(["virsh", "--connect", uri, "managedsave", "vm"], {uri: hypervisor}, NoGuests())
         real = asyncio.run(question(uri))
         with simulated_programs(lambda: ({uri: hypervisor}, NoGuests())):
             return real, asyncio.run(question(uri))
@@ -98,6 +104,13 @@ def test_a_batch_has_the_same_results_after_a_change(ask_both: Callable, change:
     preparation = [("pool-autostart", "default"), ("net-autostart", "default"), ("destroy", UUID), ("start", UUID)]
     real, simulated = ask_both(lambda uri: virsh_batch(uri, [*preparation, *CHANGES[change], *PARSERS]))
     assert parsed(simulated) == parsed(real)
+
+
+def test_a_saved_vm_has_the_same_results(ask_both: Callable) -> None:
+    commands = [("undefine", "vm"), ("dominfo", UUID), ("domstate", "vm"), ("list", "--name")]
+    real, simulated = ask_both(lambda uri: virsh_batch(uri, commands), is_saved=True)
+    assert parsed(simulated) == parsed(real)
+    assert parsed(real)["dominfo", UUID] == ["yes", "yes"]
 
 
 def test_a_live_vm_is_the_same(ask_both: Callable) -> None:
