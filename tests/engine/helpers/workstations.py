@@ -103,7 +103,7 @@ def started(number: int) -> Iterator[LabHypervisor]:
     try:
         hypervisor = LabHypervisor(number)
         hypervisor.run(SET_UP)
-        hypervisor.virsh("net-define /run/default.xml", "net-start default")
+        hypervisor.virsh("net-define /run/default.xml", "net-start default", "net-autostart default")
         yield hypervisor
     finally:
         lab("hypervisors", "down", str(number))

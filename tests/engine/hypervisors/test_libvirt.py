@@ -335,7 +335,6 @@ def test_init_completes_the_uri_until_the_plugin_connects(user: Workstation, rem
     settings += "\n IdentityFile ~/.ssh/rack\n UserKnownHostsFile ~/.ssh/racks"
     user.succeed(f"cd ~/.ssh; mv id_ed25519 rack; mv known_hosts racks; echo '{settings}' >config; chmod 600 config")
     user.succeed("ssh-keygen -qN '' -t ed25519 -f ~/other")
-    remote.virsh("net-autostart default")
     with_agent = "ssh-agent sh -c 'ssh-add -q ~/other && {}'".format
     user.succeed(with_agent("etcd-cluster init qemu+ssh://rack/system --members 1"))
     uri = "qemu+ssh://root@rack/system?knownhosts=$HOME/.ssh/racks&sshauth=privkey&keyfile=~/.ssh/rack"
