@@ -20,13 +20,14 @@ PROGRAM = """
     from etcd_cluster.stack.client_directories import ClientFiles
     from etcd_cluster.stack.renamed import token_prefix
 
+    sentinel = pulumi.Stash("sentinel", input="c")  # commands find the cluster by it
     key = tls.PrivateKey("key", algorithm="ED25519")
     prefix = key.public_key_fingerprint_sha256.apply(lambda fingerprint: token_prefix("c", fingerprint))
     desired = {"cluster": "c", "stack": f"organization/test/{pulumi.get_stack()}", "members": []}
     stdin = prefix.apply(lambda known: json.dumps(desired | {"founder": known}))
     rollout = local_commands.local_command("c-rollout", stdin=stdin)
     files = pulumi.Output.from_input(ClientFiles(cluster="", stacks=(), authorities=()))
-    client_files.remove_with_stack("c", files, pulumi.ResourceOptions(depends_on=[rollout]))
+    client_files.remove_with_stack("c", files, pulumi.ResourceOptions(depends_on=[rollout, sentinel]))
 """
 
 
