@@ -25,6 +25,7 @@ from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.moves import revert_or_move
 from etcd_cluster.components.hosts.libvirt.running_members import answering_members
+from etcd_cluster.components.hosts.libvirt.seed import ONLY_VMS
 from etcd_cluster.components.hosts.libvirt.survey import VmSurvey
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
@@ -34,8 +35,7 @@ from etcd_cluster.stack.pulumi_run import current_run
 
 POWER_OFF = "systemctl disable etcd && systemctl poweroff"
 IMPORT_COPY = Pulumi(arguments=("stack", "import", "--file", "COPY"))
-VM_TARGETS = ("--target", "**libvirt:index/domain**", "--target", "**libvirt:index/volume**")
-REFRESH_VMS = Pulumi(arguments=("refresh", "--run-program", *VM_TARGETS))
+REFRESH_VMS = Pulumi(arguments=("refresh", "--run-program", *ONLY_VMS))
 REMOVE_PREVIOUS = (
     "Remove the previous VM before its hypervisor returns to this network: it starts at boot."
 )
