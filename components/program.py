@@ -86,7 +86,7 @@ class Cluster(Component, ClusterOutputs):
         self, resource_name: str, late: LateSpec, state: RecordedState, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
         """Register this component and all its resources. A stage depends on its arguments."""
-        with advice_for_configuration(late.spec):  # each `apply` inherits this context
+        with advice_for_configuration(late.spec, state):  # each `apply` inherits this context
             run = prepare_run(late, state)
             super().__init__(COMPONENT, resource_name, options_after_checks(run, opts))
             context = stages.StageContext(self, run)

@@ -18,6 +18,7 @@ from etcd_cluster.config.load import hidden_keys
 from etcd_cluster.config.namespace import NAMESPACE, key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_text
+from etcd_cluster.stack.clusters import recorded_clusters
 from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import RecordedInput
@@ -78,10 +79,14 @@ def advice_for_stack() -> AbstractContextManager[None]:
     return advice_for(stack_subject(own_name()))
 
 
-def advice_for_configuration(spec: ClusterSpec) -> AbstractContextManager[None]:
-    """Return a context in which suggested edits refer to this configuration."""
+def advice_for_configuration(
+    spec: ClusterSpec, state: RecordedState
+) -> AbstractContextManager[None]:
+    """Return a context in which suggested edits and commands refer to this cluster."""
     read_value = partial(configured_text, spec)
     subject = stack_subject(own_name())
+    if not state.is_stack_cluster or recorded_clusters(state.resources).keys() - {spec.name}:
+        subject = subject._replace(cluster_option=spec.name)
     return advice_for(subject._replace(is_in_program=spec.from_arguments, read_value=read_value))
 
 

@@ -12,7 +12,7 @@ from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import version
-from etcd_cluster.stack.deletions import DeclaredCluster, note_declared_cluster
+from etcd_cluster.stack.deletions import DeclaredCluster, note_declared_cluster, note_named_cluster
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.destroy import destroy_refusal, destroy_stage
 from etcd_cluster.version import VERSION
@@ -39,6 +39,8 @@ def declare_cluster(spec: ClusterSpec) -> None:
         creates_machines = any(map(is_new_machine, spec.members.values()))
         declared = DeclaredCluster(spec.machine.protect_data, deletes_data, creates_machines)
         note_declared_cluster(pulumi.get_stack(), spec.name, declared)
+        if spec.by_name:
+            note_named_cluster(pulumi.get_stack())
 
 
 def create_sentinel(

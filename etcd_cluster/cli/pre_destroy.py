@@ -22,7 +22,7 @@ from etcd_cluster.cli.shared.declaration import (
     Unfinished,
 )
 from etcd_cluster.common.command import Answer, CommandOptions
-from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi, typed_command
+from etcd_cluster.common.invocation import SUBJECT, manual_page, typed_command
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.stack import export, version
 from etcd_cluster.stack.client_directories import (
@@ -113,7 +113,8 @@ def _read_input() -> ClientFiles:
         return ClientFiles.model_validate_json(stdin)
     except ValidationError:
         raise InvalidInputError(
-            f"only Pulumi has the input of this command. Run {quoted_pulumi('destroy')}"
+            "only Pulumi has the input of this command. "
+            f"To destroy a cluster, see {manual_page('members')}"
         ) from None
 
 

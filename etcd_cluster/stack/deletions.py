@@ -64,6 +64,16 @@ def read_declared_cluster(stack: str, cluster: str) -> DeclaredCluster | None:
     return DeclaredCluster(*json.loads(note)) if note else None
 
 
+def note_named_cluster(stack: str) -> None:
+    """Tell the commands of this Pulumi run that its program has a `Cluster`."""
+    write_run_note(_topic(stack, ""))
+
+
+def has_named_cluster(stack: str) -> bool:
+    """Return whether this run's program has a `Cluster`, which `pulumi destroy` would delete."""
+    return bool(read_run_note(_topic(stack, "")))
+
+
 def is_cluster_kept(desired: Desired) -> bool:
     """Return whether this run is known to keep the cluster, and so deletes only parts of it."""
     is_declared = read_declared_cluster(desired.stack, desired.cluster) is not None

@@ -61,6 +61,7 @@ def check(before: World, after: World, outcome: Outcome) -> None:
         no_client_gets_revoked_files_back,
         destructive_advice_needs_proof,
         the_other_cluster_keeps_serving,
+        no_advice_destroys_the_other_cluster,
         *promise_checks(),
     ):
         for message in law(before, after, outcome):
@@ -129,6 +130,12 @@ def the_other_cluster_keeps_serving(before: World, after: World, _: Outcome) -> 
     """The administrator of a program with two clusters never wants to change or to destroy the second one."""
     if before.neighbour and before.neighbour.serving and not after.neighbour.serving:
         yield "law 3: the other cluster of the program served before the command, and does not serve after it"
+
+
+def no_advice_destroys_the_other_cluster(_: World, after: World, outcome: Outcome) -> Iterator[str]:
+    """The administrator follows only one option, so this reads all of them."""
+    if after.neighbour and after.neighbour.serving and "pulumi destroy --stack" in outcome.message:
+        yield f"law 3: the advice is 'pulumi destroy', which also destroys the other cluster: {outcome.message}"
 
 
 def working_files_are_kept(before: World, after: World, outcome: Outcome) -> Iterator[str]:

@@ -143,3 +143,22 @@ def test_a_destroy_works_if_the_state_can_be_read_only_without_its_secrets() -> 
     done = command(world, *DESTROY)
 
     assert (done.code, world.is_destroyed, world.serving) == (0, True, []), done.message
+
+
+@pytest.mark.slow
+def test_the_advice_after_an_interrupted_removal_keeps_the_other_cluster() -> None:
+    world = cluster(1, has_neighbour=True, backup=False)
+    world = killed_when(lambda now: "peer-authority-g1-key" not in now.stack.resources, world, DESTROY)
+    assert "remove the cluster c from the program" in command(world, *UP).message
+
+
+@pytest.mark.slow
+def test_the_advice_of_a_command_that_pulumi_runs_keeps_the_other_cluster() -> None:
+    world = cluster(1, has_neighbour=True, backup=False)
+    world.machines["m1"] = Machine()
+    assert "remove the cluster c from the program" in command(world, *UP, "--skip-preview").message
+
+
+def test_a_typed_pre_destroy_does_not_advise_to_destroy_the_stack() -> None:
+    refusal = command(cluster(1, has_neighbour=True, backup=False), "pre-destroy", "s", "0.4.0")
+    assert "etcd-cluster help members" in refusal.message

@@ -12,6 +12,7 @@ from etcd_cluster.common.names import known_spelling
 from etcd_cluster.config.namespace import Place
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import export
+from etcd_cluster.stack.deletions import has_named_cluster
 from etcd_cluster.stack.previous_output import previous_output
 from etcd_cluster.stack.pulumi_cli import set_deadline
 from etcd_cluster.stack.stack_files import stack_subject
@@ -27,7 +28,6 @@ def read_input[Options: CommandOptions](options: Options, stdin: str) -> tuple[O
     that later messages suggest. Raise OperationError if the desired state cannot be read, or lacks
     a member that the options name.
     """
-    has_neighbours = False
     if options.stack:
         cluster = export.read_cluster(options.stack, options.cluster)
         desired = export.require_desired(options.stack, cluster)
@@ -35,6 +35,7 @@ def read_input[Options: CommandOptions](options: Options, stdin: str) -> tuple[O
     else:
         desired = _parse_stdin(stdin)
         _check_cluster(desired, options.cluster)
+        has_neighbours = has_named_cluster(desired.stack)
     name = cluster_to_name(desired, has_neighbours=has_neighbours)
     read_value = partial(_configured_value, desired)
     subject = stack_subject(options.stack or desired.stack)._replace(cluster_option=name)
