@@ -25,7 +25,7 @@ from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.departures import Departures
-from etcd_cluster.components.hosts.guards import urgent_vms
+from etcd_cluster.components.hosts.guards import REPLACE_OPTIONS, urgent_vms
 from etcd_cluster.components.hosts.installed import HostInstallation, installations
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
@@ -41,10 +41,11 @@ from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.authorities import Plane
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.state.desired import WITH_FORMER
-from etcd_cluster.state.recorded import MEMBERSHIP, RecordedInput
+from etcd_cluster.state.recorded import MEMBERSHIP, ROLLOUT, RecordedInput
 
 if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
@@ -65,7 +66,8 @@ async def refuse_like_preview(
     recorded, urgent = recorded_hosts(late, state), urgent_vms(late.spec, state)
     check = ClusterCheck(run.desired, recorded, state, probe=True, urgent_vms=urgent)
     changes = known_changes(late, state)
-    if not changes.edits and await check.is_recorded():
+    is_forced = REPLACE_OPTIONS & current_run().options.keys()
+    if not (changes.edits or is_forced or _has_unfinished_run(state)) and await check.is_recorded():
         return
     if (result := await check.result()) is None:
         return
@@ -79,6 +81,14 @@ async def refuse_like_preview(
             show_review(review)
     if result.desired.declared and changes.reach_hosts:
         await probe.note_working_clients(result)
+
+
+def _has_unfinished_run(state: RecordedState) -> bool:
+    """Return whether a run has recorded file sets that no rollout has. A revert replaces them."""
+    members = state.recorded_input(ROLLOUT).members
+    applied = [member.revision for member in members]
+    inputs = (state.recorded_input(f"-{member.name}{MEMBERSHIP}") for member in members)
+    return any([member.revision for member in one.members] != applied for one in inputs)
 
 
 @dataclass(frozen=True)

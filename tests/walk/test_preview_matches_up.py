@@ -222,6 +222,28 @@ def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: s
     assert are_due or planned_operations(world) <= {"update c-rollout"}
 
 
+def fail_and_revert(world: World) -> tuple[str, ...]:
+    configure(world, settings="refused")
+    assert command(world, *UP).code
+    configure(world, settings="plain")
+    return ()
+
+
+def replace_installation(world: World) -> tuple[str, ...]:
+    return "--replace", world.stack.resources["m1-install"].urn
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("history", [fail_and_revert, replace_installation])
+def test_up_refuses_in_time_if_it_changes_resources_without_an_edit(history) -> None:
+    world = cluster()
+    options = history(world)
+    world.machines["m2"].forced = world.machines["m2"].current
+    before = world.copy()
+    assert "force-new-cluster is set on m2" in command(world, *UP, "--skip-preview", *options).message
+    assert world.stack == before.stack
+
+
 def test_the_law_fails_if_up_does_not_ask(monkeypatch: pytest.MonkeyPatch) -> None:
     world = checked_cluster(version="3.5.40")
     configure(world, version="3.7.3")
