@@ -66,7 +66,7 @@ def prepare_run(late: LateSpec, state: RecordedState) -> PreparedRun:
         phases=phases,
         signatures=read_signatures(late.spec, state, phases),
         uploads=files_to_upload(late.spec),
-        departures=Departures(late, state),
+        departures=Departures(late, state, is_revoking=phases.now.revoked),
         earlier=earlier,
     )
 

@@ -36,9 +36,10 @@ from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedInput
 class Departures:
     """The members that leave their hosts in this run. If there are none, no host is contacted."""
 
-    def __init__(self, late: LateSpec, state: RecordedState) -> None:
+    def __init__(self, late: LateSpec, state: RecordedState, *, is_revoking: bool = False) -> None:
         self._late = late
         self._state = state
+        self._is_revoking = is_revoking
         self._inputs = _membership_inputs(state)
         # Members that move from an existing host to another machine. Only those whose old host has
         # their files leave before the rollout. Both are known before any resource is registered.
@@ -143,6 +144,8 @@ class Departures:
             founder=next(iter(recorded.values())).token_prefix,
             known_cluster=self._state.cluster_id,
             adopt=self._late.spec.adopt,
+            pause_after=spec.configuration.pause_after,
+            revokes_clients=self._is_revoking,
             preflight=preflight_input(self._late.spec),
         )
         if any(is_new_machine(self._late.spec.members[name]) for name in self.replaced):

@@ -42,7 +42,7 @@ from etcd_cluster.plan.ownership import (
 )
 from etcd_cluster.plan.questions import is_checked, members_with_data
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
-from etcd_cluster.plan.rollout.pausing import within_pause
+from etcd_cluster.plan.rollout.pausing import refuse_machines_in_pause, within_pause
 from etcd_cluster.plan.rollout.rollout import plan_rollout
 from etcd_cluster.plan.slow_disks import unless_disk_blocks
 from etcd_cluster.plan.steps import Plan, RecordNewMember, Refusal
@@ -136,6 +136,8 @@ def refuse_replaced(
     """
     if loss := refuse_replaced_data(observation, desired, names):
         return loss
+    if too_many := refuse_machines_in_pause(observation, desired, names):
+        return too_many
     for name in sorted(set(names).difference(notes.newcomers)):  # these never run `leave`
         if can_skip_leave(observation, desired, name, notes):
             continue

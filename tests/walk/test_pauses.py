@@ -8,6 +8,7 @@ from tests.walk import histories
 from tests.walk.commands import UP, command
 from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
+from tests.walk.events import write_successor
 from tests.walk.histories import assert_leads_out, cluster, configure
 from tests.walk.world import World
 
@@ -56,6 +57,16 @@ def test_the_member_that_has_the_change_can_join_again() -> None:
 def test_pulumi_does_not_replace_all_vms_in_a_run_that_should_pause(hardware: Hardware) -> None:
     world = cluster(vms=Hardware())
     configure(world, vms=hardware, pause_after=1)
+    refused = command(world, *UP)
+    assert (refused.code, "cannot pause between them" in one_line(refused.message)) == (3, True)
+    assert_leads_out(world)
+
+
+@pytest.mark.slow
+def test_the_waiting_members_do_not_all_move_to_other_hosts_in_one_run() -> None:
+    world = paused_upgrade()
+    for name in {*world.configuration.names} - {*upgraded(world)}:
+        write_successor(world, name)
     refused = command(world, *UP)
     assert (refused.code, "cannot pause between them" in one_line(refused.message)) == (3, True)
     assert_leads_out(world)
