@@ -126,6 +126,17 @@ def test_a_destroy_deletes_nothing_until_a_refresh_has_noticed_a_deleted_vm(worl
     assert world.is_destroyed
 
 
+@pytest.mark.slow
+def test_no_vm_is_deleted_if_a_killed_run_has_protected_only_the_volumes() -> None:
+    world = cluster(1, vms=Hardware(), in_program=True)
+    configure(world, protect_data=True)
+    world = killed_when(lambda now: now.stack.vms["m1"].is_protected, world)
+    world.deleting_verb, world.option_variables = "up", {"--skip-preview": "true"}
+    assert (command(world, *DESTROY).code, world.serving) == (3, ["m1"])
+    lead_out(world, DESTROY)
+    assert world.is_destroyed
+
+
 def test_the_vm_of_a_removed_member_is_deleted_with_its_volumes(world: World) -> None:
     add_m4(world)
     remove_m1(world)

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 
 from etcd_cluster.advice import fixes
-from etcd_cluster.advice.actions import AGAIN, REFRESH, UNPROTECT, UP, Again
+from etcd_cluster.advice.actions import AGAIN, REFRESH, UNPROTECT, UP, Again, Pulumi
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.common.invocation import typed_command
 from etcd_cluster.common.text_layout import paragraphs
@@ -23,7 +23,7 @@ from etcd_cluster.stack.deletions import DELETE_VOLUMES, read_declared_cluster, 
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.roster import read_existing_hosts
-from etcd_cluster.stack.vms import recorded_domains
+from etcd_cluster.stack.vms import data_volumes, recorded_domains
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import (
     HYPERVISOR,
@@ -55,10 +55,25 @@ async def check_cluster(stack: str, cluster: RecordedCluster, known: Collection[
     `known` are the members in the caller's input, whose SSH access it checks itself.
     """
     if of_type(cluster.resources, HYPERVISOR):
+        _refuse_protected_volumes(cluster)
         _refuse_protected_again(stack, cluster)
     await _require_hypervisors(cluster)
     await _require_vms(cluster)
     await _require_logins(cluster, known)
+
+
+def _refuse_protected_volumes(cluster: RecordedCluster) -> None:
+    """Raise RefusalError if Pulumi would delete the VMs, and then fail at a protected volume.
+
+    A killed run can have protected the volumes, but not the resource that is deleted first.
+    """
+    volumes = data_volumes(cluster.resources, cluster.name).values()
+    if urns := [volume.urn for volume in volumes if volume.protect]:
+        unprotect = [Pulumi(arguments=("state", "unprotect", urn)) for urn in urns]
+        raise RefusalError(
+            f"the data volumes of {cluster.name} are protected.",
+            fixes.fix_option(*unprotect, AGAIN, when="you want to delete them", loses_data=True),
+        )
 
 
 def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
