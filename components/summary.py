@@ -57,11 +57,10 @@ def print_result(run: PreparedRun, rollout: BootstrapAndRollout) -> pulumi.Outpu
 
     async def print_lines(output: RolloutOutput, is_applied: bool) -> list[str]:
         spec = run.late.spec
-        status = f"status --cluster {spec.name}" if spec.by_name else "status"
         changes = await read_changes(run.late, run.state) if is_applied else Changes()
         output = rollout.check.finish_run(output)
         output = replace(output, warnings=output.warnings or int(messages.has_warned()))
-        lines = result_lines(spec.name, changes, output, command_line(status, pulumi.get_stack()))
+        lines = result_lines(spec.name, changes, output, command_line("status", pulumi.get_stack()))
         messages.inform(result_text(spec.name, lines))
         return lines
 

@@ -19,9 +19,12 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import SUBJECT, TYPED_COMMAND, Subject, quoted_pulumi
 from etcd_cluster.observe.wait import not_healthy_error
 from etcd_cluster.stack.pulumi_run import PulumiRun
+from tests.walk import edges
 from tests.walk.commands import command, ending
 from tests.walk.etcd import settle
 from tests.walk.histories import boot_with_disk, cluster, configure, damage_data
+from tests.walk.hosts import Run
+from tests.walk.program.runs import run_pulumi
 
 FIX = fix_option(OnHost(members=("m2",), command="the fix"), AGAIN)
 OTHER = fix_option(UP, when="the alternative")
@@ -148,3 +151,10 @@ def test_a_refusal_after_a_step_says_that_the_run_stopped_and_what_it_has_done()
         pass
     screen = failure_screen(load_command("converge"), run, error)
     assert screen.startswith("pulumi up stopped. Already done: restart m1.\nc: 2 of 3 members healthy\nCause: m2")
+
+
+def test_the_result_of_a_run_names_the_cluster_for_status() -> None:
+    world = cluster(1, in_program=True, backup=False, probe=False)
+    edges.runs[:] = [Run(world)]
+    printed = "\n".join(message.text for message in run_pulumi(edges.runs[-1], ("up",)).messages)
+    assert "Run 'etcd-cluster status --cluster c --stack s'" in printed
