@@ -10,7 +10,16 @@ from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import CLIENT_HOSTS
 from tests.walk.events import NETWORKS, WRONG_NETWORKS, lose_state
-from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host, remove_m1
+from tests.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    delete_data,
+    killed_when,
+    lose_host,
+    remove_m1,
+)
 from tests.walk.hosts import Connections
 from tests.walk.observed import CLOCK
 from tests.walk.world import Connection, Node, World
@@ -53,6 +62,15 @@ def test_without_changes_no_command_of_a_client_runs(line: tuple[str, ...], scri
     scripts.clear()
     assert command(world, *line).code == 0
     assert {script for host, script in scripts if " on " in host} == {"client_hosts_observe"}
+
+
+def test_a_run_that_is_refused_after_it_has_tried_the_clients_records_no_failed_check() -> None:
+    world = with_clients()
+    world.nodes["db1"].is_broken = True
+    add_m4(world)
+    world.machines["m4"].set_fault("rejects the key")
+    assert command(world, *UP, "--skip-preview").code
+    assert not world.nodes["db1"].has_failed_check
 
 
 def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> None:

@@ -48,7 +48,7 @@ class ClientWatch:
         if self._worked is not None or not observation.has_quorum:
             return False
         pairs = self._pairs(observation)
-        failures = await self._try_all(pairs, expected=())
+        failures = await self._try_all(pairs, expected=(), records=False)  # a refusal can follow
         self._worked = [name for name, failure in failures.items() if not failure]
         if pairs:
             write_run_note(self._topic, json.dumps(self._worked))
@@ -66,7 +66,7 @@ class ClientWatch:
         print_progress(f"try the clients: {', '.join(host.name for _, host in pairs)}")
         updated = {step.members[0] for step in done if isinstance(step, UpdateClient)}
         expected = updated.union(self._worked or ())
-        failures = await self._try_all(pairs, expected)
+        failures = await self._try_all(pairs, expected, records=True)
         if lost := {name: why for name, why in failures.items() if why and name in expected}:
             raise _locked_out_error(lost, done, self._desired)
         observation = await with_client_hosts(observation, self._desired, self._hosts)
@@ -79,7 +79,9 @@ class ClientWatch:
             if host.api_server or target.client.check or host.has_failed_check
         ]
 
-    async def _try_all(self, pairs: Iterable[Pair], expected: Collection[str]) -> dict[str, str]:
+    async def _try_all(
+        self, pairs: Iterable[Pair], expected: Collection[str], *, records: bool
+    ) -> dict[str, str]:
         """Return why each client fails, or "" if it works. Omit the hosts that do not answer."""
         failures = {}
 
@@ -87,7 +89,7 @@ class ClientWatch:
             try:
                 failure = await self._failure(target, host, waits=host.name in expected)
                 failures[host.name] = failure
-                if not host.api_server and bool(failure) != host.has_failed_check:
+                if records and not host.api_server and bool(failure) != host.has_failed_check:
                     await checks.record_result(target, self._hosts, has_failed=bool(failure))
             except (ScriptError, UnreachableError) as error:
                 print_progress(f"{host.name} was not checked: {error.reason}")
