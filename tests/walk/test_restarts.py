@@ -10,7 +10,7 @@ from tests.walk.configuration import CLIENT_HOSTS, Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, configure, killed_when, lose_host
 from tests.walk.laws import BrokenLawError
-from tests.walk.world import Node, World
+from tests.walk.world import Machine, Node, World
 
 
 def stops(world: World) -> dict[str, int]:
@@ -59,6 +59,14 @@ def test_a_role_that_is_lost_when_its_user_is_recreated_counts_as_revoked() -> N
     change_users(world, "m1", "user delete other", "user add --no-password other", "user grant-role other root")
     settle(world)
     assert restarted_by(world, *UP) == ["m1", "m2", "m3"]
+
+
+@pytest.mark.parametrize("verb", ["restart", "reboot"])
+def test_a_reinstalled_host_is_not_interrupted(verb: str) -> None:
+    world = cluster()
+    world.machines["m2"] = Machine()
+    settle(world)
+    assert restarted_by(world, verb, "m2", code=3) == []
 
 
 def test_a_restore_leaves_no_restart_due() -> None:

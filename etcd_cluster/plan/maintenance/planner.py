@@ -133,7 +133,9 @@ def _plan_stops(
     unhealthy = unhealthy_members(observation, desired)
     tolerated: set[str] = set()
     if len(unhealthy) == 1:
-        tolerated = unhealthy.intersection(remaining, observation.reached)
+        # Without a file set, as on a reinstalled host, etcd has nothing to start with.
+        startable = [host.name for host in observation.hosts if host.current]
+        tolerated = unhealthy.intersection(remaining, startable)
     refusal = _refuse_unhealthy(observation, desired, tolerated)
     if refusal := refusal or refuse_forced_cluster(observation):
         return refusal
