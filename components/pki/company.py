@@ -10,7 +10,13 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.advice.actions import COMPANY_FOLDER_KEY, UP, RemoveKey, generation_action
+from etcd_cluster.advice.actions import (
+    COMPANY_FOLDER_KEY,
+    UP,
+    RemoveKey,
+    RevertKeys,
+    generation_action,
+)
 from etcd_cluster.advice.fixes import fix_option, revoke_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page, quoted_pulumi
@@ -101,7 +107,7 @@ def _chain(
     elif generation == now.generation:
         for one in PLANES if folder else ():  # the error asks for both
             write_request(str(folder), one, generation, _recorded_request(state, one, generation))
-        raise messages.RefusedRunError(_lost_files_error(generation))
+        raise messages.RefusedRunError(_lost_files_error(generation, has_folder=bool(folder)))
     elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
         return None  # recover without the company: self-sign with the same key
     else:
@@ -245,13 +251,15 @@ def _no_bridge_error(generation: int) -> str:
     )
 
 
-def _lost_files_error(generation: int) -> str:
+def _lost_files_error(generation: int, *, has_folder: bool) -> str:
     files = _both_files("", generation, "crt")
-    return (
+    problem = (
         f"{key_path(COMPANY_FOLDER_KEY)}: needs to be the folder with {files}, "
-        f"because your company has signed the CAs of generation {generation}.\n"
-        "Restore these files, or have their requests signed again"
+        f"because your company has signed the CAs of generation {generation}."
     )
+    if has_folder:
+        return f"{problem}\nRestore these files, or have their requests signed again"
+    return problem_with_fix(problem, [fix_option(RevertKeys(keys=(COMPANY_FOLDER_KEY,)), UP)])
 
 
 def _both_files(folder: str, generation: int, ending: str) -> str:

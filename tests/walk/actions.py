@@ -562,6 +562,8 @@ def _reverted(now: Configuration, previous: Configuration, keys: tuple[Place, ..
                 now = now._replace(settings=previous.settings)
             case ["image" | "machine" | "hypervisors", *_]:
                 now = now._replace(vms=previous.vms)
+            case [*_, "company_folder"]:
+                now = now._replace(company=previous.company)
             case ["members"]:
                 now = now._replace(members=previous.members)
             case ["members", name]:

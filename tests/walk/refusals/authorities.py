@@ -82,6 +82,14 @@ def lose_the_company_folder(_: User) -> Iterator[World]:
     sign_requests(world)
 
 
+@case(says="Restore the previous `certificates.authority.company_folder`")
+def remove_the_company_folder_from_the_configuration(user: User) -> Iterator[World]:
+    world = cluster(1, company=True)
+    configure(world, company=False)
+    yield world
+    user.lead_out()
+
+
 @case("pki/company_answer.py:_read_certificates", says="Write the signed certificate and its chain into this file")
 def damage_an_answer(_: User) -> Iterator[World]:
     world = cluster(1, company=True)
