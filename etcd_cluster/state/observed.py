@@ -277,10 +277,14 @@ class ObservedHost(Record):
         return self.free_inodes < min(self.inodes / 10, FEW_INODES)
 
     @property
+    def is_empty(self) -> bool:
+        """Whether the host has no files of a member, also not on an unmounted disk."""
+        return not (self.has_member_files or self.unmounted or self.unit.is_started)
+
+    @property
     def is_bare(self) -> bool:
         """Whether the host has no release and no files of a member, as after a reinstallation."""
-        has_files = self.installed or self.has_member_files
-        return not (has_files or self.unmounted or self.unit.is_started)
+        return self.is_empty and not self.installed
 
     @property
     def has_quorum(self) -> bool:

@@ -7,8 +7,8 @@ import pytest
 from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.administrator import lead_out
-from tests.walk.commands import KILLED, UP, command
-from tests.walk.configuration import Hardware
+from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.configuration import Declared, Hardware
 from tests.walk.etcd import settle
 from tests.walk.events import enable_by_hand
 from tests.walk.histories import (
@@ -297,3 +297,19 @@ def test_a_new_vm_whose_etcd_was_stopped_gets_the_command_that_starts_it(world: 
     failed = command(world, *UP)
     assert "systemctl start --no-block etcd" in failed.message
     assert_leads_out(world)
+
+
+@pytest.mark.slow
+def test_two_members_get_a_third_one_before_their_vms_change() -> None:
+    world = cluster(2, vms=Hardware())
+    configure(world, members=tuple(map(Declared, ALL)), vms=RESIZED)
+    lead_out(world, UP)
+    assert world.serving == ALL
+
+
+@pytest.mark.slow
+def test_a_restore_skips_a_new_vm_that_has_only_the_certificates_of_a_pending_change(world: World) -> None:
+    configure(world, authentication=True)
+    world.machines |= {name: Machine(power="lost") for name in ("m1", "m2")}
+    settle(world)
+    lead_out(world, STATUS)

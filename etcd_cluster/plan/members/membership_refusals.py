@@ -235,6 +235,10 @@ def stopping_needed_member(
         return refusal(problem, REPAIR_FIRST, _repair_by_hand_option(issues), issues=issues)
     if has_learner:  # only a run promotes it
         return refusal(problem, REPAIR_FIRST)
+    if healthy == size - 1:  # two healthy voters, and a third member that joins only afterwards
+        vms = RevertKeys(keys=(("image",), ("machine",), ("hypervisors",)))
+        note = "That run adds the new member. Change the VMs again after it."
+        return refusal(problem, fix_option(vms, UP, note=note))
     return refusal(problem, find_cause_option(stack), REPAIR_FIRST)
 
 

@@ -20,6 +20,7 @@ from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.plan.lost_quorum import install_before_restore, restore_options
 from etcd_cluster.plan.questions import (
     members_in_firewalls,
+    members_with_data,
     quorum_of,
     read_only_members,
     restoring_members,
@@ -114,8 +115,16 @@ def _participants_of_begun(
 
 
 def reinstalled_members(observation: Observation) -> tuple[str, ...]:
-    """Return the members that a restore skips because their hosts have no etcd installed."""
-    return tuple(sorted(host.name for host in observation.hosts if host.is_bare))
+    """Return the members that a restore skips because their hosts are new, and not installed.
+
+    A new VM can have only the certificates of a pending change, which no run can record without
+    quorum. It is skipped if another member has data.
+    """
+    names = {host.name for host in observation.hosts if host.is_bare}
+    if members_with_data(observation) and not observation.has_quorum:
+        new = (host for host in observation.hosts if host.is_empty and not host.restore)
+        names.update(host.name for host in new if host.missing)
+    return tuple(sorted(names))
 
 
 def refuse_wrong_lost(

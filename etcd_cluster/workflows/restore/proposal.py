@@ -232,7 +232,7 @@ class Proposal:
             )
         if self.reinstalled:
             yield (
-                f"Skipped: {', '.join(self.reinstalled)}, without etcd and data. "
+                f"Skipped: {', '.join(self.reinstalled)}, without data or a complete installation. "
                 "After the restore, 'pulumi up' installs etcd there, and the cluster grows."
             )
 
