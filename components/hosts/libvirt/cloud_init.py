@@ -7,6 +7,7 @@ import hashlib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
+from functools import cache
 
 import yaml
 
@@ -50,7 +51,7 @@ class Interface:
     mac: str
     address: str  # with the prefix length: "10.0.0.11/24"
     gateway: str | None
-    nameservers: Sequence[str]
+    nameservers: tuple[str, ...]
     naming: Naming = Naming.ENTRY
 
 
@@ -88,6 +89,7 @@ def meta_data(instance: str, hostname: str) -> str:
     return yaml.safe_dump({"instance-id": instance, "local-hostname": hostname}, sort_keys=True)
 
 
+@cache  # each check of a VM needs it, and YAML is slow
 def network_config(interface: Interface) -> str:
     """Return a version 2 network configuration with a static address, matched by MAC address."""
     ethernet: dict[str, object] = {

@@ -87,7 +87,7 @@ class RecordedVm:
             mac=self.declared.mac_address,
             address=f"{self.declared.address}/{network.subnet.prefixlen}",
             gateway=str(network.gateway) if network.gateway else None,
-            nameservers=[str(server) for server in network.nameservers],
+            nameservers=tuple(map(str, network.nameservers)),
         )
         if is_from_earlier_release(self.member, self.state):
             return replace(interface, naming=cloud_init.Naming.NONE)
