@@ -19,4 +19,4 @@ def walk_seeds(*, quick: int, full: int) -> list[int]:
 
 
 # The distance between the points at which a run is killed. It is odd: points before and after a change alternate.
-KILL_STEP = bound(quick=5, full=1)
+KILL_STEP = bound(quick=7, full=1)

@@ -3,10 +3,11 @@
 from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from functools import cache
+from types import SimpleNamespace
 
 import pytest
 from pulumi import _types, output
-from pulumi.runtime import resource, rpc
+from pulumi.runtime import resource, rpc, rpc_manager
 from pulumi.runtime.proto.source_pb2 import StackTrace
 from pulumi.runtime.settings import SETTINGS
 
@@ -27,6 +28,9 @@ def _contains_unknowns(value: object) -> bool:
 def faster_sdk() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(resource, "_get_stack_trace", StackTrace)  # the engine records no source positions
+        # After a refusal, each resource formats the same error for a debug message.
+        for module in (resource, rpc_manager):
+            patch.setattr(module, "traceback", SimpleNamespace(format_exc=str))
         # Only one thread runs, and resolved Outputs can stay in memory until the run ends.
         patch.setattr(output.Output, "_track", lambda own: SETTINGS.outputs.add(own._data))
         patch.setattr(output.Output, "_untrack", lambda own: SETTINGS.outputs.discard(own._data))

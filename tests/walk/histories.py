@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 
+from etcd_cluster.advice import actions
 from tests.simulated_pulumi.state import Resource
 from tests.walk import edges
 from tests.walk.administrator import lead_out
@@ -46,9 +47,10 @@ def edit_state(world: World, name: str, **fields: object) -> None:
 
 
 def assert_leads_out(world: World) -> None:
-    """Whether the administrator begins with `pulumi up` or with `status`."""
+    """Follow the advice from `pulumi up`, and from `status` unless that only advises to run `pulumi up`."""
     settle(world)
-    for first in (UP, STATUS):
+    is_same_way = [option.actions for option in command(world.copy(), *STATUS).fix] == [(actions.UP,)]
+    for first in [UP] if is_same_way else [UP, STATUS]:
         copy = world.copy()
         try:
             lead_out(copy, first)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.events import enable_by_hand, lose_state
@@ -27,7 +28,7 @@ def enabled_by_hand(**keys: object) -> World:
 def test_a_run_that_turns_it_on_is_finished_wherever_it_was_killed() -> None:
     start = cluster()
     configure(start, authentication=True)
-    for changes in range(99):
+    for changes in range(0, 99, KILL_STEP):
         world = start.copy()
         if command(world, *UP, killed_after=changes).code != KILLED:
             break

@@ -91,6 +91,7 @@ def test_advice_leads_out_of_a_fault_while_members_have_their_former_certificate
     assert_leads_out(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("replace", "phase"), [(True, "trust"), (False, "done")])
 def test_an_interrupted_run_after_the_phase_sign_can_be_reverted(*, replace: bool, phase: str) -> None:
     """Members in `done` do not trust the certificates that members in `trust` use."""
@@ -98,7 +99,7 @@ def test_an_interrupted_run_after_the_phase_sign_can_be_reverted(*, replace: boo
     configure(signed, replace=True)
     assert [command(signed, *UP).code for _ in range(2)] == [0, 0]
     configure(signed, replace=replace)
-    for changes in range(99):
+    for changes in range(0, 99, KILL_STEP):
         world = signed.copy()
         if command(world, *UP, killed_after=changes).code != KILLED:
             break

@@ -3,6 +3,7 @@
 import pytest
 
 from etcd_cluster.advice.actions import SetKey
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import CLIENT_HOSTS, NAMES, Configuration, Declared, host_key
 from tests.walk.etcd import settle
@@ -78,6 +79,7 @@ def test_one_run_starts_a_member_and_then_adds_another_one() -> None:
     assert (command(world, *UP).code, len(world.serving)) == (0, 4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_damaged", [False, True])
 def test_a_member_is_rebuilt_once_wherever_the_run_is_killed(is_damaged: bool) -> None:
     first = cluster()
@@ -85,7 +87,7 @@ def test_a_member_is_rebuilt_once_wherever_the_run_is_killed(is_damaged: bool) -
         damage_data(first, "m1")
     rebuild_m1(first)
     settle(first)
-    for changes in range(30):
+    for changes in range(0, 30, KILL_STEP):
         world = first.copy()
         code = command(world, *UP, killed_after=changes).code
         assert (command(world, *UP).code, rebuilds(world)) == (0, [1, 0, 0])

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.helpers.bounds import bound
 from tests.walk.commands import UP, command
 from tests.walk.configuration import Declared
 from tests.walk.etcd import settle
@@ -178,8 +179,9 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     assert_leads_out(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("later", "earlier"), [("3.7.5", "3.6.18"), ("3.6.18", "3.5.37")])
-@pytest.mark.parametrize("restarted", [0, 1, 2])
+@pytest.mark.parametrize("restarted", bound(quick=[1], full=[0, 1, 2]))
 @pytest.mark.parametrize("lost", ["m1", "m2"])
 def test_the_advice_leads_out_when_a_host_is_lost_during_a_downgrade(later, earlier, restarted, lost) -> None:
     def has_come_so_far(world: World) -> bool:

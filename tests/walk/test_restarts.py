@@ -4,6 +4,7 @@ import pytest
 
 from etcd_cluster.plan import planner
 from etcd_cluster.plan.accounts import watches
+from tests.helpers.bounds import KILL_STEP
 from tests.walk.accounts import change_users
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import CLIENT_HOSTS, Hardware
@@ -79,7 +80,7 @@ def test_a_restore_leaves_no_restart_due() -> None:
 @pytest.mark.parametrize("edit", [{}, {"other_client": "read"}, {"authentication": None}], ids=str)
 def test_wherever_a_run_is_killed_the_next_one_closes_the_watches(edit: dict[str, object]) -> None:
     start = offboarding()
-    for changes in range(99):
+    for changes in range(0, 99, KILL_STEP):
         world = start.copy()
         if command(world, *UP, killed_after=changes).code != KILLED:
             break

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from etcd_cluster.workflows.members import guard, shutdown
-from tests.helpers.bounds import KILL_STEP
+from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import Declared, Hardware
@@ -236,7 +236,7 @@ def damage_data(world: World, name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("size", bound(quick=[3], full=[3, 5]))
 @pytest.mark.parametrize("hardware", [NEW_IMAGE, RESIZED], ids=["image", "memory"])
 @pytest.mark.parametrize("fault", [lose_host, delete_vm_and_volumes, damage_data])
 def test_the_advice_leads_out_if_a_member_breaks_when_only_some_vms_have_changed(size, hardware, fault) -> None:

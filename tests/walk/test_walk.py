@@ -15,7 +15,7 @@ def solved() -> Solved:
     return set()
 
 
-@pytest.mark.parametrize("seed", walk_seeds(quick=2 * len(ON_HOSTS), full=10 * len(ON_HOSTS)))
+@pytest.mark.parametrize("seed", walk_seeds(quick=len(ON_HOSTS), full=10 * len(ON_HOSTS)))
 def test_no_command_breaks_a_law_on_hosts(seed: int, solved: Solved) -> None:
     walk_on_hosts(seed, solved)
 
