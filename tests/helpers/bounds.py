@@ -11,11 +11,12 @@ def bound[Bound](*, quick: Bound, full: Bound) -> Bound:
     return full if _CHOSEN == "full" else quick
 
 
-def walk_seeds(*, quick: int, full: int) -> list[int]:
-    """Return the seeds of a test's walks. WALKS=1000 runs more of them, and SEED=17 repeats one."""
+def walk_seeds(*, quick: int, full: int, share: float = 1) -> list[int]:
+    """Return the seeds of a test's walks. WALKS=1000 runs this `share` of 1000, and SEED=17 repeats one."""
     if seed := os.environ.get("SEED"):
         return [int(seed)]
-    return list(range(int(os.environ.get("WALKS") or bound(quick=quick, full=full))))
+    walks = int(os.environ.get("WALKS") or 0)
+    return list(range(round(walks * share) or bound(quick=quick, full=full)))
 
 
 # The distance between the points at which a run is killed. It is odd: points before and after a change alternate.

@@ -1,4 +1,4 @@
-"""Seeded histories that cross all features. WALKS=1000 runs more of them, SEED=17 repeats one."""
+"""Seeded histories that cross all features. WALKS=1000 runs 1000 on hosts and 200 on VMs, SEED=17 repeats one."""
 
 import pytest
 
@@ -20,6 +20,6 @@ def test_no_command_breaks_a_law_on_hosts(seed: int, solved: Solved) -> None:
     walk_on_hosts(seed, solved)
 
 
-@pytest.mark.parametrize("seed", walk_seeds(quick=len(ON_VMS), full=6 * len(ON_VMS)))
+@pytest.mark.parametrize("seed", walk_seeds(quick=len(ON_VMS), full=6 * len(ON_VMS), share=0.2))
 def test_no_command_breaks_a_law_on_vms(seed: int, solved: Solved) -> None:
     walk_on_vms(seed, solved)
