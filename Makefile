@@ -102,20 +102,21 @@ test-engine: venv ## run the tests with real Pulumi and etcd on container machin
 test-vm: venv ## run the tests of the dev stack on VMs (root)
 	$(PYTEST) -m "vm and not soak"
 
-# This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
+# This only saves time. The tests on machines build what is missing.
 engine-builds: venv
-	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
-	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu && nice ./lab/kubernetes && nice ./lab/patroni
+	-./lab/install && ./toolchain/ensure && ./lab/release && ./lab/image
+	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && ./lab/image 13
+	-./lab/stand-in el && ./lab/stand-in ubuntu && ./lab/kubernetes
 
 # The tests on VMs end with `make down`, so the engine tests must wait for them.
 test-machines: lint-go test-vm engine-builds ## run `lint-go`, `test-vm` and `test-engine` (root, Go, micromamba)
 	$(MAKE) --no-print-directory --output-sync=none test-engine
 	./lab/down
 
-# The order for `make --jobs 2 test test-machines`. A VM that boots uses one core. The other core runs `test`, then the builds.
+# The order for `make --jobs 2 test test-machines`. Emulated VMs need both cores, or their members miss `limits.step`.
 ifneq ($(filter test-machines,$(MAKECMDGOALS)),)
-test test-vm engine-builds: lint-go
-engine-builds: $(filter test,$(MAKECMDGOALS))
+engine-builds: lint-go
+test-vm: engine-builds $(filter test,$(MAKECMDGOALS))
 endif
 
 soak: venv ## walk random histories on container machines, and follow the advice (root). SEED=, MINUTES=30

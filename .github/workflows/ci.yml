@@ -17,6 +17,8 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.15"
+      - name: Install virsh, with which some tests compare the simulated one
+        run: sudo apt-get update && sudo apt-get install --yes libvirt-clients
       - name: Run the tests without machines, as root so that none is skipped
         run: sudo env "PATH=$PATH" CI=true make test
   docs:
