@@ -26,6 +26,7 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
     made.forget()
 
 
+@pytest.mark.soak
 def test_authentication_is_turned_on_changed_and_turned_off_while_clients_write(
     stack: Stack, machines: Machines
 ) -> None:

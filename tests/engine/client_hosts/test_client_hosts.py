@@ -121,6 +121,12 @@ def leave_the_files_on_hosts(machines: Machines, stack: Stack, client: dict) -> 
     assert [files(machines, host) for host in HOSTS] == [before, before]
 
 
+@pytest.mark.usefixtures("client")
+def test_a_client_follows_a_rotation(machines: Machines, stack: Stack) -> None:
+    rotate(machines, stack)
+
+
+@pytest.mark.soak
 def test_a_client_keeps_its_files_if_its_check_fails_and_follows_a_renewal_and_a_rotation(
     machines: Machines, stack: Stack, client: dict
 ) -> None:

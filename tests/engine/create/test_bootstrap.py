@@ -125,6 +125,7 @@ def test_the_writer_reports_a_deleted_write(cluster: Stack) -> None:
         subprocess.run(delete, cwd=PROJECT, check=True, capture_output=True, timeout=60)
 
 
+@pytest.mark.soak
 def test_after_a_lost_state_a_new_stack_adopts_the_cluster_as_its_preview_says(
     cluster: Stack, machines: Machines, tmp_path: Path
 ) -> None:

@@ -104,6 +104,7 @@ def endpoints(machines: Machines) -> list[str]:
     return [f"https://{machine['address']}:2379" for machine in machines.machines[:3]]
 
 
+@pytest.mark.soak
 def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: Machines, mirror: str) -> None:
     *hosts, fourth = (f"root@{machine['address']}" for machine in machines.machines)
     init = (

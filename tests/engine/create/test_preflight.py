@@ -88,6 +88,7 @@ def pids(machines: Machines) -> list[str]:
     return [machines.run(one["name"], "systemctl show etcd -p MainPID --value") for one in machines.machines]
 
 
+@pytest.mark.soak
 def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machines: Machines, stack: Stack) -> None:
     stack.configure(break_all(machines))
     before = [machines.run(name, TRACES) for name in BROKEN]

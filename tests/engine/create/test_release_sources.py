@@ -80,6 +80,7 @@ def test_a_release_that_cannot_be_downloaded_is_reported_before_the_host_is_chan
     assert machines.attempt("m1", "ls /opt/etcd").returncode != 0
 
 
+@pytest.mark.soak
 def test_a_wrong_checksum_of_a_pulled_release_is_reported_and_the_host_is_not_changed(
     machines: Machines, stack: Stack, shelf: Path, mirror: str
 ) -> None:

@@ -37,6 +37,7 @@ def paste(stack: Stack, screen: str) -> None:
     subprocess.run(["lab/run", "bash", "-c", block], cwd=PROJECT, env=environment, capture_output=True, check=True)
 
 
+@pytest.mark.soak
 def test_each_last_screen_says_what_happened_once(
     stack: Stack, machines: Machines, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -48,7 +48,7 @@ FAULTS = (
     faults.host_lost,
     faults.quorum_lost,
 )
-IN_CI = (faults.log_damaged, faults.quorum_lost)
+IN_CI = (faults.quorum_lost,)
 OUTAGES = (faults.database_full, faults.quorum_lost)
 SYMPTOMS = {  # the headings of troubleshooting.md
     **dict.fromkeys(FAULTS, "A member does not start"),

@@ -186,6 +186,7 @@ def test_defrag_refuses_to_run_while_another_member_is_down(machines: Machines) 
     assert "nothing was done" in refused.stderr
 
 
+@pytest.mark.soak
 def test_open_firewall_lets_members_and_clients_through_firewalld(cluster: Stack, machines: Machines) -> None:
     address = machines.machines[1]["address"]
     packages.install(machines, "m2", "firewalld netbase")

@@ -316,6 +316,7 @@ def test_the_vm_of_each_release_previews_without_a_replacement(commit: str, tmp_
     assert "hypervisor lab" not in preview  # a new VM would get a warning for its name servers
 
 
+@pytest.mark.soak
 def test_the_printed_commands_create_a_pool_and_a_network_on_a_remote_hypervisor(
     user: Workstation, remote: LabHypervisor
 ) -> None:
@@ -330,6 +331,7 @@ def test_the_printed_commands_create_a_pool_and_a_network_on_a_remote_hypervisor
     assert FINDING not in user.succeed("pulumi preview")
 
 
+@pytest.mark.soak
 def test_init_completes_the_uri_until_the_plugin_connects(user: Workstation, remote: LabHypervisor) -> None:
     settings = f"Host rack\n HostName {remote.address}\n User root"
     settings += "\n IdentityFile ~/.ssh/rack\n UserKnownHostsFile ~/.ssh/racks"

@@ -246,6 +246,7 @@ def record_as_member(user: Workstation) -> None:
     user.succeed("pulumi stack import --file member.json")
 
 
+@pytest.mark.soak
 def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: Vm) -> None:
     user = vm.user
     record_as_member(user)

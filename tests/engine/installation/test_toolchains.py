@@ -117,6 +117,7 @@ def install_pulumi(shelf: Path, checkout: Checkout) -> Path:
     return home / "pulumi/pulumi"
 
 
+@pytest.mark.soak
 def test_the_downloaded_pulumi_creates_a_cluster_and_one_on_path_takes_over(
     checkout: Checkout, internet: CompanyProxy, shelf: Path
 ) -> None:

@@ -110,6 +110,7 @@ def start_as_printed(printed: str, database: Database) -> None:
     database.run(other, start_others)
 
 
+@pytest.mark.soak
 def test_with_authentication_the_primary_keeps_every_row_and_never_restarts(stack: Stack, database: Database) -> None:
     machines = database.machines
     for key, seconds in (("/jobs/lock/1", 3600), ("/jobs/results/1", 86400)):

@@ -86,6 +86,7 @@ def test_the_wheel_has_the_manual(project: Project) -> None:
     assert title in project.succeed("etcd-cluster help recovery")
 
 
+@pytest.mark.soak
 def test_the_commands_of_the_example_print_what_its_readme_shows(project: Project) -> None:
     examples = list(blocks(EXAMPLE / "README.md"))
     assert examples

@@ -29,6 +29,7 @@ def is_healthy(stack: Stack) -> bool:
     return "1 of 1 members healthy" in stack.operation("status").stdout
 
 
+@pytest.mark.soak
 def test_a_refresh_in_a_rotation_keeps_what_the_cluster_remembers(stack: Stack) -> None:
     stack.up()
     begin_a_rotation(stack)

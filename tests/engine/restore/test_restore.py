@@ -161,6 +161,7 @@ def test_latest_is_the_backup_made_last_after_all_hosts_went_back_to_older_disks
     assert value(machines, "second") == "written"
 
 
+@pytest.mark.soak
 def test_a_restore_whose_members_do_not_start_is_given_up_without_a_loss(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "etcdctl --endpoints https://127.0.0.1:2379 snapshot save /srv/shared/earlier.db")
     machines.run("m1", "etcdctl put after the-snapshot")

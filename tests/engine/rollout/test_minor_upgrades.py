@@ -158,6 +158,12 @@ def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, clust
     assert sorted(one["header"]["member_id"] for one in statuses(machines)) == sorted(before)
 
 
+def test_a_cluster_is_upgraded_while_clients_write(machines: Machines, tmp_path: Path) -> None:
+    with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
+        upgrade_to_3_6_after_a_snapshot(machines, cluster)
+
+
+@pytest.mark.soak
 def test_an_upgrade_pauses_and_goes_on_and_only_a_downgrade_undoes_it(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         pause_an_upgrade_after_the_first_member(machines, cluster)

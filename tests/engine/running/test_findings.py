@@ -1,5 +1,7 @@
 """What `status`, `pulumi preview` and `pulumi up` report for a cluster that only looks healthy."""
 
+import pytest
+
 from tests.engine.conftest import Machines
 from tests.engine.helpers.findings import follow, status
 from tests.engine.helpers.members import processes
@@ -9,6 +11,7 @@ NAMES = ("m1", "m2", "m3")
 WALL = "nft add table inet wall && nft 'add chain inet wall in { type filter hook input priority 0; }'"
 
 
+@pytest.mark.soak
 def test_all_commands_print_the_same_findings_and_up_repairs_ours(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, *NAMES)
     machines.run("m1", "systemctl disable etcd etcd-defrag.timer && chown root /opt/etcd/data/member/snap/db")

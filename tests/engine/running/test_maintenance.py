@@ -37,6 +37,7 @@ def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(clu
     assert processes(machines, *NAMES) == before
 
 
+@pytest.mark.soak
 def test_all_members_restart_with_the_leader_last_and_then_only_a_named_one(cluster, machines):
     before, last = processes(machines, *NAMES), leader(machines)
     with writing(cluster):

@@ -20,6 +20,7 @@ rmdir /run/disk
 """
 
 
+@pytest.mark.soak
 def test_a_mix_up_of_two_hosts_is_reported_as_such(cluster: Stack, machines: Machines) -> None:
     swap_ssh_settings(cluster, machines)
     swap_forwarded_ports(cluster, machines)
@@ -31,6 +32,7 @@ def test_a_member_is_not_uninstalled_by_hand(cluster: Stack, machines: Machines)
     machines.run("m1", "systemctl is-active etcd")
 
 
+@pytest.mark.soak
 def test_a_refused_address_replaces_no_certificate(cluster: Stack, machines: Machines) -> None:
     with refused_edit(cluster, machines):
         cluster.set_key("members.m2.ssh_address", machines.machines[1]["address"])

@@ -5,6 +5,8 @@ import re
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from etcd_cluster.components.engine.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.findings import status
@@ -99,6 +101,7 @@ def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: 
     assert status(cluster) == (0, {}), "a rolling restart leaves no finding"
 
 
+@pytest.mark.soak
 def test_a_terminal_of_100_columns_shows_each_step(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd")
     screens = cluster.in_terminal("up --yes --skip-preview")
@@ -106,12 +109,14 @@ def test_a_terminal_of_100_columns_shows_each_step(cluster: Stack, machines: Mac
     assert re.search(r"etcd:cluster:Step +start m2 +done", screens), screens
 
 
+@pytest.mark.soak
 def test_preview_without_a_probe_prints_no_state_of_the_cluster(cluster: Stack) -> None:
     cluster.set_key("probe", "false")
     assert "members healthy" not in cluster.pulumi("preview")
     cluster.pulumi("config", "rm", "--path", "etcd-cluster:probe")
 
 
+@pytest.mark.soak
 def test_the_name_of_a_cluster_cannot_change(cluster: Stack) -> None:
     cluster.configure({"name": "other"})
     failed = cluster.run("preview")
@@ -120,6 +125,7 @@ def test_the_name_of_a_cluster_cannot_change(cluster: Stack) -> None:
     assert "name: 'other' is not the name of this stack's cluster, 'running'" in failed.text
 
 
+@pytest.mark.soak
 def test_the_client_port_of_a_cluster_cannot_change(cluster: Stack) -> None:
     cluster.set_key("ports.client", "2479")
     failed = cluster.attempt_operation("preview", "--json")

@@ -9,12 +9,15 @@ import signal
 import time
 from pathlib import Path
 
+import pytest
+
 from tests.engine.conftest import Machines
 from tests.engine.helpers.interrupted import start_until_new_step
 from tests.engine.helpers.members import voters
 from tests.engine.helpers.stack import Stack
 
 
+@pytest.mark.soak
 def test_a_second_run_prints_which_run_has_locked_the_cluster(cluster: Stack, tmp_path: Path) -> None:
     cluster.set_key("settings.heartbeat_interval", "160ms")
     process, _, _ = start_until_new_step(cluster, [])

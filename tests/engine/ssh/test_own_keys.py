@@ -69,6 +69,7 @@ def operators(the_lab: None, tmp_path: Path) -> Iterator[list[Operator]]:  # noq
     people[0].run(REMOVE)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("size", [1, pytest.param(3, marks=pytest.mark.soak)])
 def test_operators_with_different_keys_share_a_stack(operators: list[Operator], size: int) -> None:
     ana, bob, ci = operators
