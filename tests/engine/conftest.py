@@ -32,7 +32,6 @@ LONGEST = (
     "test_client_hosts",
     "test_kubernetes_page",
     "test_minor_upgrades",
-    "test_members",
     "test_released",
     "test_repairs",
     "test_restore",

@@ -260,8 +260,10 @@ CASES = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_the_walk_fails_without_the_repair_and_passes_with_it(case: Case) -> None:
+@pytest.mark.parametrize("fault", [*CASES][:: bound(quick=3, full=1)])
+def test_the_walk_fails_without_the_repair_and_passes_with_it(fault: str) -> None:
+    case = CASES[fault]
+
     def walk_up_to(length: int) -> None:
         walk(case.seed, set(), {case.event: 1}, Aim(length=length, checks_previews=False), **case.keys)
 

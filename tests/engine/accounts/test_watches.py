@@ -73,6 +73,7 @@ def watching(stack: Stack, machines: Machines, client: str, tmp_path: Path) -> I
             process.wait()
 
 
+@pytest.mark.soak
 def test_one_run_closes_the_watches_of_a_removed_and_of_a_narrowed_client(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:

@@ -223,6 +223,7 @@ def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: 
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
 
 
+@pytest.mark.soak
 def test_a_deleted_prefix_comes_back_while_a_client_writes(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "for n in 1 2 3; do head -c 300000 /dev/urandom | etcdctl put /shop/$n; done")
     read = "etcdctl get --prefix /shop/ | sha256sum"

@@ -201,6 +201,7 @@ def test_open_firewall_lets_members_and_clients_through_firewalld(cluster: Stack
     assert not reaches(address, 2380)
 
 
+@pytest.mark.soak
 def test_a_smaller_cluster_keeps_its_keys_and_removed_members_leave_only_their_data(
     cluster: Stack, machines: Machines
 ) -> None:

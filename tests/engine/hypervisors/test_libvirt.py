@@ -238,6 +238,7 @@ def wait_for_the_boot_sector(hypervisor: LabHypervisor) -> None:
         time.sleep(0.2)
 
 
+@pytest.mark.soak
 def test_up_continues_a_failed_first_run_and_reports_a_vm_that_does_not_come_up(user: Workstation) -> None:
     local = user.hypervisor
     fail_to_start_a_vm(user, protect_data=False)

@@ -75,6 +75,7 @@ def reader(machines: Machines, tmp_path: Path) -> Reader:
     return Reader(tmp_path)
 
 
+@pytest.mark.soak
 def test_the_commands_of_the_readme_work_in_their_order(reader: Reader) -> None:
     reader.run(INSTALL, in_lab=False)
     # CI runs `make test`, and tests/vm runs `make up`. Here, they must only be in the right directory.

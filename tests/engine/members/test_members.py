@@ -227,6 +227,7 @@ def replace_the_running_leader(cluster: Stack, machines: Machines) -> None:
     cluster.pulumi("preview", "--expect-no-changes")
 
 
+@pytest.mark.soak
 def test_members_are_added_and_replaced_as_in_the_preview(cluster: Stack, machines: Machines) -> None:
     grow_to_three_without_a_restart_of_the_first_member(cluster, machines)
     replace_the_member_on_a_lost_machine(cluster, machines)

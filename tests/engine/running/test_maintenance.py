@@ -49,6 +49,7 @@ def test_all_members_restart_with_the_leader_last_and_then_only_a_named_one(clus
     assert dict(processes(machines, *NAMES).items() - after.items()).keys() == {"m2"}
 
 
+@pytest.mark.soak
 def test_all_hosts_reboot_while_clients_write(cluster, machines):
     for name in NAMES:
         machines.run(name, "touch /run/before")

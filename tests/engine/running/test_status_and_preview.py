@@ -89,6 +89,7 @@ def unknown_values(saved_plan: str) -> set[str]:
     return unknown
 
 
+@pytest.mark.soak
 def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: Stack, tmp_path: Path) -> None:
     cluster.set_key("settings.heartbeat_interval", "140ms")
     saved = str(tmp_path / "plan.json")

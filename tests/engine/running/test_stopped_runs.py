@@ -46,6 +46,7 @@ def stop_pulumi_with_a_second_interrupt(cluster: Stack) -> None:
     cluster.run("cancel", "--yes")
 
 
+@pytest.mark.soak
 def test_an_interrupted_run_finishes_its_step_and_the_next_run_continues(cluster: Stack, machines: Machines) -> None:
     cluster.set_key("settings.heartbeat_interval", "170ms")
     interrupt_between_two_steps(cluster, signal.SIGINT)
