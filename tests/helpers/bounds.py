@@ -1,5 +1,6 @@
 """Sets how far searches, walks and random tests go: a part in `make test`, and all the way with BOUNDS=full."""
 
+import math
 import os
 
 _CHOSEN = os.environ.get("BOUNDS") or "quick"
@@ -16,7 +17,7 @@ def walk_seeds(*, quick: int, full: int, share: float = 1) -> list[int]:
     if seed := os.environ.get("SEED"):
         return [int(seed)]
     walks = int(os.environ.get("WALKS") or 0)
-    return list(range(round(walks * share) or bound(quick=quick, full=full)))
+    return list(range(math.ceil(walks * share) or bound(quick=quick, full=full)))
 
 
 # The distance between the points at which a run is killed. It is odd: points before and after a change alternate.

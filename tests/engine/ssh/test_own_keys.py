@@ -70,7 +70,7 @@ def operators(the_lab: None, tmp_path: Path) -> Iterator[list[Operator]]:  # noq
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("size", [1, pytest.param(3, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("size", [1, 3])
 def test_operators_with_different_keys_share_a_stack(operators: list[Operator], size: int) -> None:
     ana, bob, ci = operators
     with made("ownkeys", size) as machines:
