@@ -105,13 +105,17 @@ def test_an_interrupt_stops_the_work_on_the_host_and_leaves_no_files(programs, t
     assert not list(tmp_path.glob("etcd-backup.*"))
 
 
-def test_a_lost_connection_stops_the_work_and_the_error_says_so(programs) -> None:
-    log = programs("backup", ENDLESS)
+def test_a_lost_connection_stops_the_work_and_the_error_says_so(programs, capsys) -> None:
+    log = programs("backup", f"echo saving >&2; {ENDLESS}")
 
     async def use() -> None:
         async with connections() as hosts:
             work = asyncio.create_task(answer_on(hosts, confirmed()[1], "backup"))
             assert await asyncio.to_thread(appears, log, "started")
+            # The host starts the program before the command learns of it. Its progress shows that the command has.
+            async with asyncio.timeout(10):
+                while "m2: saving" not in capsys.readouterr().err:  # noqa: ASYNC110
+                    await asyncio.sleep(0.05)
             for connection in hosts._open.values():
                 connection.abort()
             await work
