@@ -120,6 +120,7 @@ def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refu
         f"none of the configured members ({comma_list(names)}) "
         f"belongs to this stack's cluster, {known_cluster}. "
         "No new, empty cluster is bootstrapped instead.",
+        _correct_addresses_option(),
         *restore,
         fix_option(DESTROY, UP, when="you need a new, empty cluster", loses_data=True),
     )

@@ -7,7 +7,7 @@ from tests.helpers.bounds import KILL_STEP
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import CLIENT_HOSTS, NAMES, Configuration, Declared, host_key
 from tests.walk.etcd import settle
-from tests.walk.events import lose_state
+from tests.walk.events import lose_state, write_successor
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -51,6 +51,16 @@ def test_other_members_after_a_failed_first_run_are_no_second_cluster(up) -> Non
     assert "Add m1, m2, m3 to the configuration again (m1 with the address 192.0.2.1" in command(world, *up).message
     assert world.machines["m4"] == Machine()
     assert_leads_out(world)
+
+
+def test_the_first_fix_for_other_hosts_of_all_members_keeps_the_cluster() -> None:
+    world = cluster()
+    members = world.configuration.members
+    for member in members:
+        write_successor(world, member.name)
+    assert "correct the addresses" in str(command(world, *UP).fix[0])
+    configure(world, members=members)
+    assert (command(world, *UP).code, len(world.serving)) == (0, 3)
 
 
 def test_the_stack_knows_its_cluster_although_the_first_run_has_failed_at_a_client() -> None:
