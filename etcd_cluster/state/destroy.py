@@ -1,6 +1,6 @@
 """Recognizes an unfinished `pulumi destroy` in a stack's state. Pure."""
 
-from etcd_cluster.advice.actions import AGAIN, DESTROY, UP, UP_WITHOUT_PREVIEW, ByHand
+from etcd_cluster.advice.actions import AGAIN, DESTROY, REFRESH, UP, UP_WITHOUT_PREVIEW, ByHand
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
@@ -60,16 +60,19 @@ def destroy_problem(cluster: str, stage: DestroyStage) -> str:
 
 def options_to_end_destroy(stage: DestroyStage) -> Fix:
     """Return the fix options that undo or finish an unfinished destroy."""
-    undo = [fix_option(UP, when="you want to keep the cluster"), RECORD_AGAIN]
-    if stage == "irreversible":
-        undo = [fix_option(ADOPT, when="all members still run, and you want to keep the cluster")]
     finish = fix_option(
         DESTROY,
         when="you want to finish the destroy",
         note="It takes no new final backup.",
         loses_data=True,
     )
-    return *undo, finish
+    if stage == "reversible":
+        return fix_option(UP, when="you want to keep the cluster"), RECORD_AGAIN, finish
+    return (
+        fix_option(ADOPT, when="all members still run, and you want to keep the cluster"),
+        finish,
+        fix_option(REFRESH, DESTROY, when="that fails because a VM is gone", loses_data=True),
+    )
 
 
 def destroy_refusal(cluster: str, stage: DestroyStage) -> RefusalError:

@@ -160,6 +160,8 @@ def _applies(world: World, fix_option: FixOption) -> bool:
         return any(one.release in FRAGILE_RELEASES for one in crashing)
     if fix_option.when == "a change of the settings is the cause":
         return any(one.settings.startswith(("fragile", "refused")) for one in crashing)
+    if fix_option.when == "you want to finish the destroy":  # otherwise a more specific option follows
+        return not any("Domain not found" in line for line in world.history[-2:])
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows

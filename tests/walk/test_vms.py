@@ -126,6 +126,13 @@ def test_a_destroy_deletes_nothing_until_a_refresh_has_noticed_a_deleted_vm(worl
     assert world.is_destroyed
 
 
+def test_the_advice_finishes_a_destroy_during_which_a_vm_was_deleted(world: World) -> None:
+    world = killed_when(lambda now: "client-files" not in now.stack.resources, world, DESTROY)
+    world.machines["m1"] = Machine(power="lost")
+    lead_out(world, DESTROY)
+    assert world.is_destroyed
+
+
 @pytest.mark.slow
 def test_no_vm_is_deleted_if_a_killed_run_has_protected_only_the_volumes() -> None:
     world = cluster(1, vms=Hardware(), in_program=True)
