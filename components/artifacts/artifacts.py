@@ -73,7 +73,8 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
                 copy_response(url, response, file, report)
         except DownloadError as error:
             problem = f"could not download {source} to this machine: {error.reason}"
-            raise ArtifactError(f"{problem}; no host was changed") from None
+            fix = "correct the URL, or copy the file to this machine and configure its path"
+            raise ArtifactError(_with_fix(problem, fix)) from None
         _require_checksum(new, sha256, source)
 
     with _DOWNLOADING:
@@ -115,8 +116,9 @@ def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
     try:
         content = unpacked_content(checked.file)
     except ValueError as error:
-        problem = f"could not unpack {checked.file}: {error}; no host was changed"
-        raise ArtifactError(problem) from None
+        problem = f"could not unpack {checked.file}: {error}"
+        fix = "configure an intact file and its checksum"
+        raise ArtifactError(_with_fix(problem, fix)) from None
     if not content:
         return checked
     sha256 = hashlib.sha256(content).hexdigest()
@@ -126,10 +128,13 @@ def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
 def _require_checksum(path: Path, sha256: str, source: str) -> None:
     actual = file_sha256(path)
     if actual != sha256:
-        raise ArtifactError(
-            f"{source} has the SHA-256 checksum {actual}, but {sha256} is expected; "
-            "no host was changed"
-        )
+        problem = f"{source} has the SHA-256 checksum {actual}, but {sha256} is expected"
+        fix = "get the file again, and compare the configured checksum with its publisher's"
+        raise ArtifactError(_with_fix(problem, fix))
+
+
+def _with_fix(problem: str, fix: str) -> str:
+    return f"{problem}; no host was changed.\nTo fix this, {fix}."
 
 
 def _add_executable(archive: tarfile.TarFile, path: Path) -> None:

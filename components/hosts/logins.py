@@ -91,7 +91,8 @@ def _secret(
     def text(spec: ClusterSpec) -> str:
         secret = read(spec)
         if secret is None:
-            raise messages.run_error(f"{late.title}: the Output of {key_path(place)} has no value")
+            problem = f"{late.title}: the Output of {key_path(place)} has no value."
+            raise messages.run_error(f"{problem}\nGive it a value, or remove that argument")
         return secret.get_secret_value()
 
     return None if read(late.spec) is None else late.value(text, place)

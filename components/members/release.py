@@ -109,7 +109,9 @@ def _artifact(release: SoftwareSpec) -> Upload:
     except artifacts.ArtifactError as error:
         raise messages.run_error(str(error)) from error
     except OSError as error:
-        raise messages.run_error(f"this machine cannot read {release.title}: {error}") from error
+        problem = f"this machine cannot read {release.title}: {error}."
+        fix = "Make the file readable for your user, or correct its path in the configuration"
+        raise messages.run_error(f"{problem}\n{fix}") from error
 
 
 def upload_error_hooks(

@@ -49,7 +49,8 @@ def ensure_image(source: str, sha256: str, copies: Sequence[StoredCopy] = ()) ->
         else:
             artifacts.verify_file(path, sha256)
     except OSError as problem:
-        raise artifacts.ArtifactError(f"{source} could not be read: {problem}") from None
+        fix = "Make the file readable for your user, or correct its path in `image`"
+        raise artifacts.ArtifactError(f"{source} could not be read: {problem}.\n{fix}") from None
 
 
 def _download(url: str, sha256: str, path: Path, copies: Sequence[StoredCopy]) -> None:

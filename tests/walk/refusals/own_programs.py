@@ -34,9 +34,8 @@ def misspell_an_argument(user: User) -> Iterator[World]:
     user.set("on_leave", "keep_data")
 
 
-@case("hosts/logins.py:text", says="has no value")
+@case("hosts/logins.py:text", says="Give it a value, or remove that argument")
 def pass_an_empty_output_as_the_ssh_key(user: User) -> Iterator[World]:
-    """The error has no fix, so this removes the cause that it reports."""
     world = cluster(1, in_program=True)
     user.write_program("Cluster('c', **keys | {'ssh': {'private_key': pulumi.Output.secret(None)}})")
     yield world

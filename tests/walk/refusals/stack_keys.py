@@ -163,15 +163,14 @@ def change_the_login_shell_to_tcsh(user: User) -> Iterator[World]:
 @case(
     "members/release.py:_artifact",
     "artifacts/artifacts.py:unpack_for_hosts",
-    says="could not unpack",
+    says="configure an intact file and its checksum",
 )
 def configure_an_archive_that_is_corrupt(user: User) -> Iterator[World]:
-    """The error has no fix, so this only shows that the edit can be undone."""
     world, content = cluster(1), b"BZh9 and nothing else"
     Path("restic.bz2").write_bytes(content)
     user.set("backup.restic", {"archive": "restic.bz2", "sha256": sha256(content).hexdigest()})
     yield world
-    user.edits.clear()
+    user.edits.clear()  # the simulation uploads nothing, so the intact file is the one from before
 
 
 @case("remote/commands.py:refuse", says="unset SSH_AUTH_SOCK", is_late=True)

@@ -154,17 +154,15 @@ def give_a_member_the_mac_address_of_a_vm_of_another_stack(user: User) -> Iterat
     user.follow(1)
 
 
-@case("hosts/libvirt/image.py:ensure_image", says="could not be read: Permission denied", is_late=True)
+@case("hosts/libvirt/image.py:ensure_image", says="Make the file readable", is_late=True)
 def configure_an_image_that_is_not_readable(user: User) -> Iterator[World]:
-    """The error has no fix, so this removes the cause that it reports."""
     with user.patch.context() as patch:  # permissions do not stop root
         patch.setattr(artifacts, "verify_file", Mock(side_effect=PermissionError("Permission denied")))
         yield new_stack(vms=VMS)
 
 
-@case("artifacts/artifacts.py:_require_checksum", says="has the SHA-256 checksum", is_late=True)
+@case("artifacts/artifacts.py:_require_checksum", says="get the file again", is_late=True)
 def configure_an_image_that_is_incomplete(user: User) -> Iterator[World]:
-    """The error has no fix, so this removes the cause that it reports."""
     use_image(user, "own.qcow2", IMAGE)
     Path("own.qcow2").write_bytes(IMAGE[:-1])
     yield new_stack(vms=VMS)
