@@ -443,9 +443,11 @@ def _remove_by_hand(world: World, names: tuple[str, ...]) -> None:
 
 def _write_members(world: World) -> list[Work] | None:
     names = world.clusters[int(world.configuration.adopt, 16)].entries
-    if set(names) == set(world.configuration.names):
-        return None
-    return [partial(_set, world, members=tuple(Declared(name, world.machines[name].key) for name in sorted(names)))]
+    members = tuple(Declared(name, world.machines[name].key) for name in sorted(names))
+    is_written = {(one.name, one.address) for one in members} == {
+        (one.name, one.address) for one in world.configuration.members
+    }
+    return None if is_written else [partial(_set, world, members=members)]
 
 
 def _with_adoption_key(now: Configuration, action: SetKey | RemoveKey) -> Configuration:
