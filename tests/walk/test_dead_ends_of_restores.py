@@ -188,3 +188,10 @@ def test_a_restore_that_has_begun_gives_a_new_user_etcd_its_files() -> None:
     world.machines["m1"].stop()
     delete_user(world, "m1")
     assert_leads_out(world)
+
+
+def test_while_the_previous_cluster_serves_the_first_advice_keeps_its_writes() -> None:
+    world = restore_killed_when(lambda now: now.serving == ["m2", "m3"], cluster_with_backup())
+    abort, finish = command(world, *STATUS).fix
+    assert (abort.loses_data, finish.loses_data) == (False, True)
+    assert_leads_out(world)

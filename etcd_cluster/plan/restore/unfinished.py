@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from etcd_cluster.advice.actions import Command, SwitchOff
 from etcd_cluster.advice.fixes import Fix, fix_option
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.lost_quorum import read_only_options
 from etcd_cluster.plan.questions import names_of, quorum_of, read_only_members, restoring_members
 from etcd_cluster.plan.refusals import comma_list, refusal
@@ -48,12 +49,13 @@ def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
         without_broken = (fix_option(*actions, when="the disk cannot be repaired"),)
     if abort_obstacle(observation):
         return (fix_option(*finish, note="This finishes it."), *without_broken)
-    abort = (*mounts, restore_command(desired, "--abort"))
-    return (
-        fix_option(*finish, when="you want to finish it"),
-        *without_broken,
-        fix_option(*abort, when="you want to abort it and get the previous data back"),
-    )
+    when = "you want to abort it and get the previous data back"
+    abort = fix_option(*mounts, restore_command(desired, "--abort"), when=when)
+    finishing = fix_option(*finish, when="you want to finish it")
+    if any(host.has_quorum and not host.has_begun_restore for host in observation.hosts):
+        note = "The previous cluster still accepts writes, and this loses all since the snapshot."
+        return abort, copy_with(finishing, note=note, loses_data=True), *without_broken
+    return finishing, *without_broken, abort
 
 
 def restore_command(desired: Desired, *options: str) -> Command:
