@@ -402,7 +402,11 @@ def _served(world: World) -> set[int]:
 
 
 def _may_interrupt(before: World, after: World, outcome: Outcome) -> bool:
-    """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
+    """Return whether the command may end with an outage.
+
+    A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone, and
+    so does a new VM that fails to start.
+    """
     if is_destroy(outcome.line):  # but members that this stack has not adopted are not its to stop
         return all(_is_own(before, name) for name in before.serving)
     given_up = [one for name, one in before.machines.items() if after.machines[name].key != one.key]
@@ -410,4 +414,5 @@ def _may_interrupt(before: World, after: World, outcome: Outcome) -> bool:
         return True  # without peers, nothing tells such a host from one that is switched off, as the advice asks
     is_small = min(len(world.clusters[number].voters) for world in (before, after) for number in _served(before)) < 3
     may_lose_quorum = is_small or "--allow-interruption" in outcome.line
-    return after.is_restoring or (may_lose_quorum and outcome.code > 128)
+    is_left_undone = outcome.code > 128 or "error creating libvirt domain" in outcome.message
+    return after.is_restoring or (may_lose_quorum and is_left_undone)
