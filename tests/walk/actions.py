@@ -418,6 +418,8 @@ def _account_task(world: World, action: ByHand) -> list[Work] | None:
         case "delete_users":
             named = {"root", "admin", CLIENT, "other", *(f"{one}-tools" for one in world.configuration.names)}
             requests = [f"user delete {user}" for user in users.roles_of.keys() - named]
+        case "write_passwords" if "clients.third" in action.text:
+            return [partial(_set, world, kept_password=users.passwords["third"])]
         case _:  # the client and the configuration get the same password
             requests = ["user delete other", "user add --interactive=false other"]
     return [partial(change_users, world, name, *requests, password="secret")]

@@ -59,6 +59,7 @@ class Configuration(NamedTuple):
     authentication: bool | None = None
     other_client: str = "read"  # what a client of the gateway may do; empty: there is none
     keeps_gateway: bool = False  # a second client uses it. Otherwise the removal of the first one restarts members
+    kept_password: str | None = None  # of that client. By default, the stack generates one
     clients: tuple[str, ...] = ()  # their hosts. Those of API servers begin with "cp"
     leaf: int = 1  # another number renews the certificates of clients
     check: str = "check"  # of the plain client. Any other command fails

@@ -34,7 +34,8 @@ def printed_fix(text: str) -> fixes.Fix:
 
 def first_error(result: Result) -> OperationError:
     """Return the first error that the user reads, with the actions of its fix."""
-    if isinstance(cause := result.errors[0].__cause__, OperationError):
+    cause = result.errors[0].__cause__
+    if isinstance(cause, OperationError) and (cause.fix or not printed_fix(str(cause))):
         return cause
     text = next((one.text for one in result.messages if one.severity == "ERROR"), str(result.errors[0]))
     if protected := re.search(r'resource "(.*)".*: it is protected', text):  # Pulumi's own error names this command

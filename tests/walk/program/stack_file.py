@@ -93,7 +93,8 @@ def _clients(configuration: Configuration) -> dict[str, dict[str, Any]]:
     clients = {CLIENT: limited("write", CLIENT_PREFIX)}
     if configuration.other_client:
         clients["other"] = {"gateway": True, "password": "secret", **limited(configuration.other_client, "/other/")}
-    clients |= {"third": {"gateway": True}} if configuration.keeps_gateway else {}
+    if configuration.keeps_gateway:
+        clients["third"] = {"gateway": True, "password": configuration.kept_password}
     plain = {"directory": "/etc/db", "reload": "reload", "check": configuration.check}
     login = {"gateway": True, "password": configuration.password} if configuration.password else {}
     with_hosts = {
