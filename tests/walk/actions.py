@@ -244,7 +244,8 @@ def _again(line: Line, action: Again) -> Line:
 
 
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
-    line, as_typed = ("pulumi", *arguments), partial(setattr, world, "deleting_verb", "destroy")
+    verb = "up" if world.neighbour else "destroy"  # with two clusters, the printed action is to remove this one
+    line, as_typed = ("pulumi", *arguments), partial(setattr, world, "deleting_verb", verb)
     if arguments[0] == "destroy" and world.is_destroy_wanted:
         return [as_typed, line]
     if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
