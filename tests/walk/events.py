@@ -351,7 +351,9 @@ def lose_state(world: World) -> None:
         member = world.configuration.member(name)._replace(key=world.machines[name].key)
         world.configuration = world.configuration.with_member(member)
     world.stack, world.previous = Stack(world.stack.number + 1), None
-    world.configuration = world.configuration._replace(adopt="", replace=False)
+    world.configuration = world.configuration._replace(adopt="", replace=False, has_neighbour=False)
+    if world.neighbour:  # the administrator follows advice only for one cluster, so the new stack has no other
+        world.neighbour, world.deleting_verb = None, "destroy"
     world.company_files = {}
     world.before_edit = {}
 
