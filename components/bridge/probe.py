@@ -25,6 +25,7 @@ from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.observe.accounts import with_accounts
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections
+from etcd_cluster.plan.client_hosts.updates import is_check_due
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.findings.verdict import judge_cluster
 from etcd_cluster.plan.planner import plan, refuse_hosts
@@ -226,7 +227,9 @@ def is_repair_needed(result: ProbeResult) -> bool:
         return False
     if _has_slow_host(result.observation):
         return True  # the rollout waits for limits.observe
-    if result.observation.has_failed_client or due_restarts(result.observation, result.desired):
+    if is_check_due(result.observation, result.desired):
+        return True
+    if due_restarts(result.observation, result.desired):
         return True
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):

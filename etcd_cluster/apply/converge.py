@@ -23,6 +23,7 @@ from etcd_cluster.observe.findings import with_inspections
 from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_map_reminders
+from etcd_cluster.plan.client_hosts.updates import is_check_due
 from etcd_cluster.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.planner import Planner, plan
@@ -70,7 +71,7 @@ async def converge(
     except NotHealthyError as error:
         await _add_fix_of_next_run(error, desired, hosts)
         raise
-    if done or is_edited or observation.has_failed_client:
+    if done or is_edited or is_check_due(observation, desired):
         observation = await clients.require_working(observation, done)
     reminders = (
         *endpoint_reminders(done, observation, desired),

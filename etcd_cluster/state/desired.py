@@ -165,6 +165,8 @@ class Delivered(Record):
     certificate: str  # its digest
     expires: datetime | None
     is_behind: bool = False  # the last rollout had another certificate for it
+    # The last rollout did not reach it, so it may have missed a change that locks its client out.
+    is_untried: bool = Field(default=False, exclude_if=lambda is_untried: not is_untried)
     login: str = Field(default="", exclude_if=lambda login: not login)  # its `login_digest`
     # The etcd user that it still had, because it missed a renaming of the client.
     previous_user: str = Field(default="", exclude_if=lambda user: not user)

@@ -571,11 +571,6 @@ class Observation(Record):
         return median_low(host.clock for host in self.hosts)
 
     @property
-    def has_failed_client(self) -> bool:
-        """Whether a client's `check` failed in an earlier run. Only a rollout tries it again."""
-        return any(host.has_failed_check for host in self.known_client_hosts)
-
-    @property
     def awaits_restore(self) -> bool:
         """Whether the cluster is empty while the backup store has backups of an earlier one."""
         return any(host.backups and host.backups.awaits_restore for host in self.hosts)

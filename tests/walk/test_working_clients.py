@@ -73,6 +73,17 @@ def test_a_run_that_is_refused_after_it_has_tried_the_clients_records_no_failed_
     assert not world.nodes["db1"].has_failed_check
 
 
+def test_a_client_whose_host_has_missed_a_change_is_tried_by_the_first_run_that_reaches_it() -> None:
+    world = with_users()
+    world.nodes["db1"].power = "silent"
+    configure(world, prefix="/typo/")
+    assert command(world, *UP).code == 0
+    world.nodes["db1"].power = "on"
+    command(world, *UP)
+    assert command(world, *STATUS).code == 4
+    assert_leads_out(world)
+
+
 def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> None:
     world = with_users()
     configure(world, suffix="-b")

@@ -58,6 +58,16 @@ def clients_in_use(observation: Observation, desired: Desired) -> list[Pair]:
     ]
 
 
+def is_check_due(observation: Observation, desired: Desired) -> bool:
+    """Return whether a client's `check` failed or could not run earlier. Only a rollout runs it."""
+    for target, host in observed_pairs(observation, desired):
+        last = target.last_delivered(desired)
+        is_back = last and last.is_untried and not host.unreachable
+        if host.has_failed_check or (is_back and target.client.check):
+            return True
+    return False
+
+
 def configured_urls(desired: Desired) -> list[str]:
     """Return the client URLs of all configured members.
 

@@ -334,7 +334,9 @@ def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> di
         last = target.last_delivered(desired) if host.unreachable else _delivered(host, target)
         if last and not uses_other_etcd(host, desired):
             is_behind = last.certificate != text_digest(target.texts.get(CERTIFICATE, ""))
-            delivered[host.name] = copy_with(last, is_behind=is_behind)
+            delivered[host.name] = copy_with(
+                last, is_behind=is_behind, is_untried=bool(host.unreachable)
+            )
     return delivered
 
 
