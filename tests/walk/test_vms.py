@@ -320,3 +320,12 @@ def test_a_restore_skips_a_new_vm_that_has_only_the_certificates_of_a_pending_ch
     world.machines |= {name: Machine(power="lost") for name in ("m1", "m2")}
     settle(world)
     lead_out(world, STATUS)
+
+
+@pytest.mark.slow
+def test_a_new_member_on_an_existing_host_waits_for_a_vm_that_the_same_run_creates_again(world: World) -> None:
+    world.machines |= {"m2": Machine(power="lost"), "m4": Machine()}
+    settle(world)
+    refresh(world)
+    configure(world, members=(*world.configuration.members, Declared("m4")), existing=("m4",))
+    assert (command(world, *UP).code, world.serving) == (0, [*ALL, "m4"])
