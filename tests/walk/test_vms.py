@@ -329,3 +329,11 @@ def test_a_new_member_on_an_existing_host_waits_for_a_vm_that_the_same_run_creat
     refresh(world)
     configure(world, members=(*world.configuration.members, Declared("m4")), existing=("m4",))
     assert (command(world, *UP).code, world.serving) == (0, [*ALL, "m4"])
+
+
+@pytest.mark.slow
+def test_the_advice_finishes_the_destroy_of_a_program_that_protects_the_volumes_again() -> None:
+    world = cluster(1, vms=Hardware(), in_program=True)
+    configure(world, protect_data=True)
+    lead_out(world, DESTROY)
+    assert world.is_destroyed

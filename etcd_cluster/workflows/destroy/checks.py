@@ -116,7 +116,7 @@ def _unknown_protection_refusal(cluster: RecordedCluster) -> RefusalError:
     options = []
     when = "you want to delete them"
     if cluster.is_in_program:
-        options.append(fixes.fix_option(WITH_PROGRAM, when=when, loses_data=True))
+        options.append(fixes.fix_option(UNPROTECT, WITH_PROGRAM, when=when, loses_data=True))
         when = "the program fails, or no longer has this cluster"
     confirm = DELETE_VOLUMES.action(cluster.name)
     options.append(fixes.fix_option(confirm, AGAIN, when=when, loses_data=True))
