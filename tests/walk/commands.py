@@ -21,6 +21,7 @@ from tests.walk.client_hosts import kubeadm_init
 from tests.walk.etcd import write
 from tests.walk.hosts import Run
 from tests.walk.layout import check_once, check_output
+from tests.walk.program.images import write_image
 from tests.walk.program.providers import run_command
 from tests.walk.program.verbs import note_switches, type_pulumi
 from tests.walk.recovery_folder import recovery_folder
@@ -103,6 +104,8 @@ def _answer(run: Run, line: Line) -> Outcome:
 
 
 def _typed(line: Line, world: World) -> Outcome:
+    if world.configuration.vms:  # `status` validates the configuration, also before a run in this test's folder
+        write_image(world.configuration.vms)
     cluster = ("--cluster", "c") * world.configuration.has_neighbour
     stack = ("--stack", "s", *cluster) if load_command(line[0]).stack_option else ()
     try:

@@ -86,7 +86,8 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: Outcome) -> 
         cluster_ids = machine.identity + (f'"cluster_id": "{machine.data.cluster:x}"' if machine.data else "")
         is_adopted = not before.stack.rollout and f'"cluster_id": "{before.configuration.adopt}"' in cluster_ids
         is_foreign = token and not token.startswith(before.stack.prefix) and not is_adopted
-        if is_foreign and after.machines[name] != machine:
+        is_own_vm = name in before.stack.vms  # a destroy forgets the prefix before it deletes the VMs
+        if is_foreign and not is_own_vm and after.machines[name] != machine:
             yield f"law 1: the host of {name} belongs to another stack, and was changed"
         if is_refused and _without_uploads(after.machines[name]) != _without_uploads(machine):
             yield f"law 1: the command was refused, and has changed the host of {name}"
