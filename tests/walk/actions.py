@@ -191,7 +191,8 @@ def _is_denied(world: World) -> bool:
     """Return whether the log of the plain client shows that its user lacks the permission."""
     user = f"db{world.configuration.suffix}"
     answering = [machine.data.users for machine in world.machines.values() if machine.opened]
-    return any(not users.allows(user, f"readwrite {DB_PREFIX}") for users in answering)
+    is_denied = any(not users.allows(user, f"readwrite {DB_PREFIX}") for users in answering)
+    return is_denied and "db1" in world.configuration.clients
 
 
 def _access_work(world: World, action: fixes.Action) -> list[Work] | None:
