@@ -16,7 +16,12 @@ def type_pulumi(run: Run, arguments: Sequence[str]) -> None:
     """Raise OperationError if the command fails, and KilledError if it is killed."""
     match arguments:
         case ["up", *_]:
-            _up(run, arguments)
+            recorded = run.world.stack.outputs
+            try:
+                _up(run, arguments)
+            finally:  # Pulumi records a run before its last deletions, in which it can still fail or be killed
+                if run.world.stack.outputs != recorded:
+                    _note_recorded(run.world)
             _note_success(run.world)
         case ["destroy", *options]:
             _destroy(run, options)
@@ -39,9 +44,14 @@ def _up(run: Run, arguments: Sequence[str], *, has_cluster: bool = True) -> None
 
 
 def _note_success(world: World) -> None:
+    _note_recorded(world)
+    world.previous = world.configuration
+    world.stack.unprotected_by_hand, world.is_destroy_wanted = frozenset(), False
+
+
+def _note_recorded(world: World) -> None:
     stack = world.stack
-    stack.applied = world.previous = world.configuration
-    stack.unprotected_by_hand, world.is_destroy_wanted = frozenset(), False
+    stack.applied = world.configuration
     wanted = wanted_files(stack.file_sets)
     active = [world.machines[name].current for name in world.configuration.names]
     if all(one and (one.release, one.settings) == (wanted.release, wanted.settings) for one in active):

@@ -14,9 +14,7 @@ def check(_: World, after: World, outcome: Outcome) -> Iterator[str]:
     applied = after.stack.applied
     if outcome.line[0] != "status" or outcome.code or applied is None:
         return
-    setups = {name: meanings.get(after.machines[name].setup) for name in after.serving}
-    if set(setups.values()) == {after.configuration.setup}:
-        return  # a run can be killed during its last deletions, when all hosts have its change
-    for name, setup in setups.items():
+    for name in after.serving:
+        setup = meanings.get(after.machines[name].setup)
         if name in applied.names and setup != applied.setup:
             yield f"promise: status has succeeded, but {name} has '{setup}', not '{applied.setup}'"
