@@ -7,8 +7,9 @@ import pytest
 from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.administrator import lead_out
+from tests.walk.client_hosts import working
 from tests.walk.commands import KILLED, STATUS, UP, command
-from tests.walk.configuration import Declared, Hardware
+from tests.walk.configuration import CLIENT_HOSTS, Declared, Hardware
 from tests.walk.etcd import settle
 from tests.walk.events import enable_by_hand
 from tests.walk.histories import (
@@ -337,3 +338,10 @@ def test_the_advice_finishes_the_destroy_of_a_program_that_protects_the_volumes_
     configure(world, protect_data=True)
     lead_out(world, DESTROY)
     assert world.is_destroyed
+
+
+@pytest.mark.slow
+def test_one_run_revokes_the_cas_and_rebuilds_all_vms_of_a_cluster_with_clients() -> None:
+    world = cluster(2, vms=Hardware(), clients=CLIENT_HOSTS)
+    configure(world, vms=NEW_IMAGE, generation=2, revoke=True)
+    assert (command(world, *UP).code, working(world)) == (0, list(CLIENT_HOSTS))

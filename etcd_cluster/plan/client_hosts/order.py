@@ -100,8 +100,11 @@ def with_endpoint_steps(
 ) -> Plan | Refusal:
     """Prepend steps that drop the members that the plan removes from all client endpoints.
 
-    Return a refusal instead if a client that cannot be updated would lose its last endpoint.
+    Return a refusal instead if a client that cannot be updated would lose its last endpoint. In a
+    revocation, clients wait for the rollout: members on new machines reject their present files.
     """
+    if desired.revokes_clients:
+        return planned
     if isinstance(planned, Refusal) or not (
         leaving := _serving_entries(planned, observation, desired)
     ):
