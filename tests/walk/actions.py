@@ -165,7 +165,8 @@ def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task == "repair_findings" and (failed := _failed_disks(world, action.members)):
         return [partial(_new_disk, world, name) for name in failed]
     if action.task in HOST_TASKS:
-        return repairs_of_hosts(world, action.members or world.machines)
+        vms = world.stack.vms.keys() & action.members  # the preflight has no option to start one
+        return repairs_of_hosts(world, action.members or world.machines) or _bring_back(world, sorted(vms))
     if action.task in DESTROY_TASKS:
         return _destroy_task(world, action)
     return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
