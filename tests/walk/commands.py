@@ -127,7 +127,10 @@ def _status(answer: Answer) -> Outcome:
     repairs = {member["name"]: FIX.validate_python(member["fix"]) for member in printed["members"]}
     verdict = printed["verdict"]
     message = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
-    return Outcome(STATUS, answer.code, message, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)
+    # An unfinished destroy has its own options on the screen. It can have deleted the VMs that the verdict asks for.
+    destroy = [option for one in printed["findings"] if one["kind"] == "unfinished_destroy" for option in one["fix"]]
+    fix = tuple(dict.fromkeys(FIX.validate_python([*verdict["fix"], *destroy])))
+    return Outcome(STATUS, answer.code, message, fix=fix, repairs=repairs)
 
 
 def ending(world: World, *line: str) -> tuple[int, str]:
