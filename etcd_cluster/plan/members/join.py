@@ -81,7 +81,7 @@ def plan_join(
         or _refuse_foreign_data(observation, desired, name)
         or (rule and rule(observation, desired, name))
         or _refuse_minor_of_newcomer(observation, desired, name)
-        or _wait_for_new_machines(observation, desired, name)
+        or _wait_for_new_vms(observation, desired, name)
         or refuse_weak_join(observation, desired, name)
         or (
             *steps_before_join(observation),
@@ -179,17 +179,20 @@ def _refuse_minor_of_newcomer(
     return refuse_other_minor(observation, desired, name)
 
 
-def _wait_for_new_machines(observation: Observation, desired: Desired, name: str) -> Refusal | None:
-    """Return a retryable refusal if a new member needs voters whose machines are not ready yet.
+def _wait_for_new_vms(observation: Observation, desired: Desired, name: str) -> Refusal | None:
+    """Return a retryable refusal if a new member needs voters whose VMs are not ready yet.
 
     Pulumi creates and installs those at the same time. A final refusal would end the run first.
     """
-    voters = {entry.name for entry in voting_entries(observation.member_list)}
-    awaited = {host.name for host in observation.hosts if host.is_bare}
-    without_vm = (host.name for host in observation.unreachable if host.vm is None)
-    awaited.update(one for one in without_vm if desired.target(one).data_volume)
-    awaited &= voters
-    is_enough = len(voters - awaited) >= quorum_of(len(voters) + 1)
+    voters = voting_entries(observation.member_list)
+    not_ready = [host.name for host in observation.hosts if host.missing]
+    not_ready += [host.name for host in observation.unreachable if host.vm is None]
+    awaited = {
+        other
+        for other in not_ready
+        if desired.target(other).data_volume and listed_entry(observation, desired, other) in voters
+    }
+    is_enough = len(voters) - len(awaited) >= quorum_of(len(voters) + 1)
     if not awaited or is_enough or listed_entry(observation, desired, name):
         return None
     issues = [issue for issue in health_issues(observation, desired) if issue.member in awaited]
