@@ -345,3 +345,9 @@ def test_one_run_revokes_the_cas_and_rebuilds_all_vms_of_a_cluster_with_clients(
     world = cluster(2, vms=Hardware(), clients=CLIENT_HOSTS)
     configure(world, vms=NEW_IMAGE, generation=2, revoke=True)
     assert (command(world, *UP).code, working(world)) == (0, list(CLIENT_HOSTS))
+
+
+@pytest.mark.slow
+def test_a_new_vm_does_not_wait_for_files_that_the_other_vms_get_only_after_it(world: World) -> None:
+    configure(world, vms=NEW_IMAGE, authentication=True)
+    assert (command(world, *UP).code, world.serving) == (0, ALL)

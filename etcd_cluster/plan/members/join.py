@@ -185,7 +185,7 @@ def _wait_for_new_vms(observation: Observation, desired: Desired, name: str) -> 
     Pulumi creates and installs those at the same time. A final refusal would end the run first.
     """
     voters = voting_entries(observation.member_list)
-    not_ready = [host.name for host in observation.hosts if host.missing]
+    not_ready = [host.name for host in observation.hosts if host.is_empty and host.missing]
     not_ready += [host.name for host in observation.unreachable if host.vm is None]
     awaited = {
         other
