@@ -102,7 +102,8 @@ def _follow_operations(world: World) -> None:
         update_hosts(world)
     for name, member in world.stack.members.items() if world.spares else ():
         place = world.find(member.address)
-        if place in world.spares and not (place.uri and world.machines[name].running):
+        # After a move to a VM, the state has the previous host too, until the run ends.
+        if place in world.spares and not ((place.uri or name in world.uris) and world.machines[name].running):
             world.use(place)
 
 
