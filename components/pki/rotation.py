@@ -38,7 +38,7 @@ from etcd_cluster.plan.rotation.phases import (
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.state.client_hosts.hosts import client_host_name
-from etcd_cluster.state.recorded import AUTHORITY, LastRun, of_type
+from etcd_cluster.state.recorded import AUTHORITY, MEMBERSHIP, LastRun, of_type
 
 
 def rotation_phases(spec: ClusterSpec, state: RecordedState) -> RotationPhases:
@@ -53,7 +53,7 @@ def _phase_of_run(spec: ClusterSpec, state: RecordedState) -> Rotation:
     authority = spec.certificates.authority
     folder = authority.company_folder
     if not (state.last.cluster_id or state.last.healthy_since):
-        _refuse_loss_of_authorities(authority.generation, state)
+        _refuse_loss_of_authorities(spec, state)
         first = Rotation(generation=authority.generation)  # of a new cluster
         return copy_with(first, by_company=company.has_signed(spec, state, first))
     before = _last_phase(spec, state)
@@ -74,14 +74,17 @@ def _phase_of_run(spec: ClusterSpec, state: RecordedState) -> Rotation:
     return now
 
 
-def _refuse_loss_of_authorities(generation: int, state: RecordedState) -> None:
-    """Raise RunError if `generation` would delete running CAs whose generation was never recorded.
+def _refuse_loss_of_authorities(spec: ClusterSpec, state: RecordedState) -> None:
+    """Raise RunError if this run would delete running CAs whose generation was never recorded.
 
-    This happens if an earlier release created the cluster inside a callback of `Output.apply`,
+    This happens if the first run was killed while it started the members, which follows their
+    memberships, or if an earlier release created the cluster inside a callback of `Output.apply`,
     where it recorded no outputs. The generation is then read from the CAs' resource names.
     """
-    if not state.is_bootstrapped:
+    memberships = (state.command(f"-{name}{MEMBERSHIP}").urn for name in spec.members)
+    if not (state.is_bootstrapped or any(memberships)):
         return
+    generation = spec.certificates.authority.generation
     prefix = f"{state.cluster}-client-authority-g"
     names = [authority.name for authority in of_type(state.resources, AUTHORITY)]
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]

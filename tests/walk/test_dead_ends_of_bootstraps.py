@@ -149,3 +149,10 @@ def test_members_of_another_cluster_than_the_known_one_are_not_recorded() -> Non
 
     assert (refused.code, without_writes(world)) == (3, before)
     assert "abc123" in refused.message
+
+
+def test_other_cas_are_refused_until_a_killed_first_run_is_finished() -> None:
+    world = killed_when(lambda later: later.serving, World(Configuration(tuple(map(Declared, NAMES[:3])))))
+    configure(world, generation=2)
+    assert "would delete the certificate authorities" in command(world.copy(), *UP).message
+    assert_leads_out(world)
