@@ -6,7 +6,7 @@
 import hashlib
 import re
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from pathlib import Path
 
@@ -109,10 +109,11 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
             return _edit_or_work_on_hosts(world, action)
 
 
-def _bring_back(world: World, names: Iterable[str]) -> list[Work] | None:
+def _bring_back(world: World, names: Collection[str]) -> list[Work] | None:
     if any(not world.hypervisors[uri].is_reachable for uri in world.uris.values()):
         return start_hypervisors(world)
     machines = [world.machines[name] for name in names]
+    machines += [world.machine_at(place) for name, place in world.successors.items() if name in names]
     return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
 
 
