@@ -626,6 +626,8 @@ def members_move_to_other_hosts(world: World, random: Random) -> None:
 
 
 def _move(world: World, random: Random, names: list[str]) -> None:
+    if any(world.machines[name].data and name not in world.stack.members for name in names):
+        return  # no run would stop the previous host, and the model has only one etcd for each member
     world.before_edit = {"members": world.configuration.members}
     for name in names:
         write_successor(world, name)
