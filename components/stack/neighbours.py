@@ -70,7 +70,9 @@ def warn_of_hidden_keys(late: LateSpec) -> None:
 
 def advice_for_cluster(desired: Desired) -> AbstractContextManager[None]:
     """Return a context in which suggested command lines refer to this cluster."""
-    name = cluster_to_name(desired, has_neighbours=len(_clusters_of_program()) > 1)
+    # A check can run before the program has reached its other clusters. The state knows them.
+    has_neighbours = len(_clusters_of_program()) > 1 or bool(SUBJECT.get().cluster_option)
+    name = cluster_to_name(desired, has_neighbours=has_neighbours)
     return advice_for(SUBJECT.get()._replace(cluster_option=name))
 
 

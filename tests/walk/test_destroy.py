@@ -10,6 +10,7 @@ from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.configuration import Declared, Hardware
 from tests.walk.etcd import settle
+from tests.walk.events import write_successor
 from tests.walk.histories import (
     assert_leads_out,
     cluster,
@@ -156,6 +157,15 @@ def test_the_advice_after_an_interrupted_removal_keeps_the_other_cluster() -> No
 def test_the_advice_of_a_command_that_pulumi_runs_keeps_the_other_cluster() -> None:
     world = cluster(1, has_neighbour=True, backup=False)
     world.machines["m1"] = Machine()
+    assert "remove the cluster c from the program" in command(world, *UP, "--skip-preview").message
+
+
+@pytest.mark.slow
+def test_the_advice_of_a_check_before_the_second_cluster_keeps_that_cluster() -> None:
+    world = cluster(2, has_neighbour=True, backup=False)
+    for name in world.configuration.names:
+        world.machines[name].set_fault("rejects the key")
+    write_successor(world, "m1")
     assert "remove the cluster c from the program" in command(world, *UP, "--skip-preview").message
 
 
