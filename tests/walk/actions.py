@@ -113,7 +113,8 @@ def _bring_back(world: World, names: Collection[str]) -> list[Work] | None:
     if any(not world.hypervisors[uri].is_reachable for uri in world.uris.values()):
         return start_hypervisors(world)
     machines = [world.machines[name] for name in names]
-    machines += [world.machine_at(place) for name, place in world.successors.items() if name in names]
+    successors = [world.machine_at(place) for name, place in world.successors.items() if name in names]
+    machines += [machine for machine in successors if not machine.is_accessible]
     return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
 
 
