@@ -341,7 +341,7 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
     is_blocked = not host.unit.is_started and FAILED_DEPENDENCY in _last_attempt(host)
     is_blocked = is_blocked or (observation.has_quorum and is_stalled(host))
     if is_blocked or (host.is_failing and host.current == host.last_good):
-        return _journal_fix(host, observation)
+        return journal_fix(host, observation)
     if host.identity and not host.unit.is_started:
         return (start_option(host.name),)
     return ()
@@ -352,7 +352,7 @@ def start_option(name: str) -> FixOption:
     return fix_option(OnHost(members=(name,), command="systemctl start --no-block etcd"))
 
 
-def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
+def journal_fix(host: ObservedHost, observation: Observation) -> Fix:
     """Return the fix for an unexplained fault: read the journal, or enable it if it is empty."""
     if not host.journal:  # a running etcd may have had nothing to log
         return (_empty_journal_option(host.name),) if host.unit.has_failed else ()

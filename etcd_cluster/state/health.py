@@ -14,6 +14,7 @@ from etcd_cluster.state.alarms import is_alarm, lasting_errors
 from etcd_cluster.state.causes import (
     damage_cause,
     frozen_cause,
+    journal_fix,
     known_cause,
     read_journal_text,
     unknown_cause,
@@ -240,7 +241,10 @@ def _silence_cause(host: ObservedHost, observation: Observation, desired: Desire
     cause = unknown_cause(host, observation)
     if not cause.fix and _has_failed_first_start(host, observation, desired):
         return copy_with(cause, fix=AFTER_FAILED_CHANGE)
-    return copy_with(cause, fix=(*revert_fix(host.name, observation, desired), *cause.fix))
+    if reverts := revert_fix(host.name, observation, desired):
+        # A host keeps only its latest file sets, so the cause can be an older change.
+        return copy_with(cause, fix=(*reverts, *(cause.fix or journal_fix(host, observation))))
+    return cause
 
 
 def _has_failed_first_start(host: ObservedHost, observation: Observation, desired: Desired) -> bool:

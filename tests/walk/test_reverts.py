@@ -47,6 +47,13 @@ def test_the_revert_ignores_pause_after_and_says_so() -> None:
     assert world.serving == [*ALL]
 
 
+def test_the_journal_is_named_too_if_later_edits_have_not_ended_the_crashes() -> None:
+    world = crashed_after(EDITS["release"])
+    configure(world, settings="faster")
+    command(world, *UP)
+    assert "journalctl" in "".join(map(str, command(world, *STATUS).repairs["m2"]))
+
+
 def test_the_last_change_is_not_suspected_if_only_one_member_crashes() -> None:
     assert "is the cause" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).message)
 
