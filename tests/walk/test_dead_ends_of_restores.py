@@ -16,6 +16,7 @@ from tests.walk.histories import (
     damage_data,
     delete_data,
     delete_user,
+    killed_when,
     lose_host,
     reinstall_and_write_key,
 )
@@ -194,4 +195,12 @@ def test_while_the_previous_cluster_serves_the_first_advice_keeps_its_writes() -
     world = restore_killed_when(lambda now: now.serving == ["m2", "m3"], cluster_with_backup())
     abort, finish = command(world, *STATUS).fix
     assert (abort.loses_data, finish.loses_data) == (False, True)
+    assert_leads_out(world)
+
+
+def test_the_advice_finishes_an_abort_during_which_a_disk_has_failed() -> None:
+    world = restore_killed_when(lambda now: not now.serving, cluster_with_backup())
+    world = killed_when(lambda now: now.machines["m1"].restore.undo == "begun", world, ("restore", "--abort"))
+    world.machines["m1"].set_fault("has a read-only disk")
+    world.machines["m1"].is_beyond_repair = True
     assert_leads_out(world)

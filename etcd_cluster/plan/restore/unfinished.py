@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from etcd_cluster.advice.actions import Command, SwitchOff
-from etcd_cluster.advice.fixes import Fix, fix_option
+from etcd_cluster.advice.fixes import Action, Fix, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.lost_quorum import read_only_options
 from etcd_cluster.plan.questions import names_of, quorum_of, read_only_members, restoring_members
@@ -35,27 +35,39 @@ def refuse_during_abort(observation: Observation, desired: Desired) -> Refusal |
     return refusal(
         f"the restore of {desired.cluster} is being aborted, and this is not finished on "
         f"{comma_list(restoring_members(observation))}, so nothing else is changed.",
-        fix_option(restore_command(desired, "--abort")),
+        fix_option(*_after_mounts(observation, desired, "--abort")),
+        *_without_broken(observation, desired, "--abort"),
     )
 
 
 def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that finish or, if possible, abort an unfinished restore."""
-    mounts = [option.actions[0] for option in read_only_options(observation)]
-    finish = (*mounts, restore_command(desired))
-    without_broken: Fix = ()
-    if broken := read_only_members(observation):  # while they answer, they show this restore
-        actions = SwitchOff(members=broken), restore_command(desired, "--lost", ",".join(broken))
-        without_broken = (fix_option(*actions, when="the disk cannot be repaired"),)
+    finish = _after_mounts(observation, desired)
+    without_broken = _without_broken(observation, desired)
     if abort_obstacle(observation):
         return (fix_option(*finish, note="This finishes it."), *without_broken)
     when = "you want to abort it and get the previous data back"
-    abort = fix_option(*mounts, restore_command(desired, "--abort"), when=when)
+    abort = fix_option(*_after_mounts(observation, desired, "--abort"), when=when)
     finishing = fix_option(*finish, when="you want to finish it")
     if any(host.has_quorum and not host.has_begun_restore for host in observation.hosts):
         note = "The previous cluster still accepts writes, and this loses all since the snapshot."
         return abort, copy_with(finishing, note=note, loses_data=True), *without_broken
     return finishing, *without_broken, abort
+
+
+def _after_mounts(observation: Observation, desired: Desired, *options: str) -> list[Action]:
+    """Return the actions that make read-only disks writable, and then run `restore`."""
+    mounts = [option.actions[0] for option in read_only_options(observation)]
+    return [*mounts, restore_command(desired, *options)]
+
+
+def _without_broken(observation: Observation, desired: Desired, *options: str) -> Fix:
+    """Return the option to run `restore` without the hosts whose disks are read-only, if any."""
+    if not (broken := read_only_members(observation)):
+        return ()
+    switch_off = SwitchOff(members=broken)  # while they answer, they show this restore
+    restore = restore_command(desired, *options, "--lost", ",".join(broken))
+    return (fix_option(switch_off, restore, when="the disk cannot be repaired"),)
 
 
 def restore_command(desired: Desired, *options: str) -> Command:
