@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from functools import partial
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, FixOption, Repair
@@ -130,12 +131,14 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 
 
 def _named_repairs(world: World, outcome: Outcome) -> list[Work] | None:
-    """Return the repair of a read-only disk, a login or a hypervisor, if the error asks for that in prose."""
+    """Return the repair of a read-only disk, a login, a hypervisor or a file, if the error asks for it in prose."""
     names = re.findall(
         rf"^(m\d): (?:.*{NOT_WRITABLE}|no access to the host|the host is slow)", outcome.message, re.MULTILINE
     )
     if re.search(r"the hypervisor h .* is unreachable", outcome.message):
         return start_hypervisors(world) or uri_corrections(world)
+    if stale := re.search(r"company/(\S+) has no certificate for the key", outcome.message):
+        return [partial(world.company_files.pop, stale[1])]
     return repairs_of_hosts(world, names)
 
 
