@@ -79,6 +79,7 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
     if isinstance(planned, Refusal):
         fix = (*planned.fix, *options_for_failed_disks(observation, desired))
         planned = copy_with(planned, fix=tuple(dict.fromkeys(fix)))
+        planned = with_quorum_repair(planned, observation, desired)
     return with_boot_steps(planned, observation)
 
 

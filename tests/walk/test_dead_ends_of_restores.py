@@ -204,3 +204,13 @@ def test_the_advice_finishes_an_abort_during_which_a_disk_has_failed() -> None:
     world.machines["m1"].set_fault("has a read-only disk")
     world.machines["m1"].is_beyond_repair = True
     assert_leads_out(world)
+
+
+def test_an_unmounted_disk_is_named_before_a_restore_also_if_a_failed_disk_lacks_files() -> None:
+    world = cluster()
+    world.machines["m1"].installed = frozenset()
+    boot_with_disk(world, "m3", "detached")
+    world.machines["m1"].set_fault("has a read-only disk")
+    world.machines["m1"].is_beyond_repair = True
+    damage_data(world, "m1")
+    assert_leads_out(world)
