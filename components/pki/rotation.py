@@ -77,9 +77,9 @@ def _phase_of_run(spec: ClusterSpec, state: RecordedState) -> Rotation:
 def _refuse_loss_of_authorities(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if this run would delete running CAs whose generation was never recorded.
 
-    This happens if the first run was killed while it started the members, which follows their
-    memberships, or if an earlier release created the cluster inside a callback of `Output.apply`,
-    where it recorded no outputs. The generation is then read from the CAs' resource names.
+    This happens if the first run was killed, or if an earlier release created the cluster inside a
+    callback of `Output.apply`, where it recorded no outputs. Members may run once the state has a
+    membership. The generation is then read from the CAs' resource names.
     """
     memberships = (state.command(f"-{name}{MEMBERSHIP}").urn for name in spec.members)
     if not (state.is_bootstrapped or any(memberships)):
