@@ -76,6 +76,7 @@ class MemberInput(InputRecord):
     host_identity: pulumi.Input[str]
     data_volume: bool
     revision: FileSetInput | None = None  # becomes `file_set`
+    trust: pulumi.Input[str] | None = None
     rebuild: int | None = None
     first_rebuild: int | None = None
     names: Sequence[str] | None = None
@@ -179,6 +180,7 @@ class DesiredInput(InputRecord):
     open_firewall: bool | None = None
     downgrade: str | None = None
     pause_after: int | None = None
+    is_revoking: bool | None = None
     known_cluster: pulumi.Input[str] | None = None
     restored_cluster: str | None = None
     adopt: str | None = None

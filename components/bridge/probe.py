@@ -28,14 +28,13 @@ from etcd_cluster.observe.findings import with_inspections
 from etcd_cluster.plan.client_hosts.updates import is_check_due
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.findings.verdict import judge_cluster
-from etcd_cluster.plan.planner import plan, refuse_hosts
+from etcd_cluster.plan.planner import plan_reachable, refuse_hosts
 from etcd_cluster.plan.preview.blocked import may_prepare_restore
 from etcd_cluster.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.plan.preview.preview import Preview, preview
 from etcd_cluster.plan.preview.summary import describe_cluster, describe_evidence
-from etcd_cluster.plan.rollout.restarts import due_restarts
-from etcd_cluster.plan.steps import Pause, Refusal
-from etcd_cluster.plan.unreachable import can_skip_unreachable, left_out_text
+from etcd_cluster.plan.steps import is_done
+from etcd_cluster.plan.unreachable import left_out_text
 from etcd_cluster.review.cautions import find_cautions
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.review.reasons import with_reason
@@ -178,7 +177,7 @@ async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
         return [], observation.unreachable_text
     fix = f"'{command_line('status', stack)}' shows the fix"
     problems = [issue.headline for issue in health_issues(observation, desired)]
-    wanted = version_numbers(desired.members[0].file_set.version)
+    wanted = version_numbers(desired.version)
     # A run that failed has recorded no history.
     if any(version_numbers(one.version) > wanted for one in observation.statuses.values()):
         problems.append(f"{typed_name(stack)} has not finished its return to an earlier release")
@@ -229,16 +228,9 @@ def is_repair_needed(result: ProbeResult) -> bool:
         return True  # the rollout waits for limits.observe
     if is_check_due(result.observation, result.desired):
         return True
-    if due_restarts(result.observation, result.desired):
-        return True
-    steps = plan(result.observation, result.desired)
-    if not isinstance(steps, Refusal):
-        return bool(steps) and not isinstance(steps[0], Pause)
-    if not result.observation.unreachable or not can_skip_unreachable(
-        result.observation, result.desired
-    ):
-        return True  # the rollout reports the refusal
-    if not pulumi.runtime.is_dry_run():
+    if not is_done(plan_reachable(result.observation, result.desired)):
+        return True  # the rollout also reports a refusal
+    if result.observation.unreachable and not pulumi.runtime.is_dry_run():
         with advice_for_cluster(result.desired):
             _warn_of_unreachable_hosts(result.observation, result.desired)
     return False

@@ -14,9 +14,10 @@ from etcd_cluster.components.bridge.operation_input import (
 )
 from etcd_cluster.components.clients.accounts import Passwords, with_unused_password, with_users
 from etcd_cluster.components.hosts.ssh import first_rebuild
+from etcd_cluster.components.pki.rotation import completed_phase
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.authorities import Rotation, RotationPhases
 from etcd_cluster.state.desired import WITH_FORMER
 
 
@@ -41,7 +42,10 @@ def desired_input(
     change.
     """
     members = [_with_adopted_files(values.members[name], rotation) for name in sorted(spec.members)]
+    if not (spec.configuration.pause_after or rotation.revoked):  # keeps the recorded input
+        members = [replace(member, trust=None) for member in members]
     is_rotating = rotation.phase != "done"
+    phases = RotationPhases(completed=completed_phase(state.last), now=rotation)
     desired = replace(
         values.common,
         members=[_with_rebuild(_with_names(member, spec), spec, state) for member in members],
@@ -50,6 +54,7 @@ def desired_input(
         open_firewall=spec.networks.opens_host or None,
         downgrade=spec.release.downgrade,
         pause_after=spec.configuration.pause_after,
+        is_revoking=bool(spec.configuration.pause_after and phases.is_revoking) or None,
         restored_cluster=spec.restored_cluster or None,
         adopt=spec.adopt,
         preflight=preflight_input(spec),

@@ -16,7 +16,6 @@ from etcd_cluster.components.bridge.operation_input import (
     DesiredInput,
     MemberInput,
     common_input,
-    member_input,
 )
 from etcd_cluster.components.clients.accounts import Passwords, passwords_from_keys
 from etcd_cluster.components.clients.hosts import client_hosts_input
@@ -30,7 +29,7 @@ from etcd_cluster.components.hosts.installed import HostInstallation, installati
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.members.credentials import member_holders
-from etcd_cluster.components.members.member import file_set_input, settings_files
+from etcd_cluster.components.members.member import member_with_files, settings_files
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.certificates import bundle, client_holder, key_name
 from etcd_cluster.components.pki.expected import ExpectedPki
@@ -185,8 +184,8 @@ class ExpectedRun:
         }
         settings = settings_files(self.late, name)
         fingerprint = self._fingerprint(name)
-        file_set = file_set_input(spec, name, settings, fingerprint, pulumi.Output.all(**trust))
-        return replace(member_input(self.hosts[name]), revision=file_set)
+        bundles = pulumi.Output.all(**trust)
+        return member_with_files(spec, self.hosts[name], settings, fingerprint, bundles)
 
     def _fingerprint(self, name: str) -> str:
         spec, address = self.late.spec, str(self.known.members[name].address)

@@ -41,7 +41,9 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
             f"the {work} cannot finish without {', '.join(rollout.left_out)}. "
             f"Run {quoted_pulumi('up')} again when every host answers, or is replaced"
         )
-    if not rollout.applied or rollout.waiting or rollout.left_out:
+    # In a revocation, members that wait for another change have got the certificates too.
+    waits = rollout.waiting and not RotationPhases(completed=last, now=now).is_revoking
+    if not rollout.applied or waits or rollout.left_out:
         return last  # the rollout was skipped, or has not reached all members
     if now.phase == "check" and rollout.refused is None:
         return last  # the rollout has not looked for clients

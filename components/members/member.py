@@ -131,10 +131,9 @@ class MemberFiles(Component):
             return install
 
         install = installed.register(f"{name}-install", register)
-        file_set = file_set_input(
-            spec, host.name, settings, credentials.fingerprint, credentials.trust
+        self.desired = member_with_files(
+            spec, host, settings, credentials.fingerprint, credentials.trust
         )
-        self.desired = replace(member_input(host), revision=file_set)
         self.not_after = credentials.not_after
         self.resources = [*uploads, install]
         self.installed = installed
@@ -154,22 +153,22 @@ def settings_files(late: LateSpec, member: str) -> SettingsFiles:
     return late.value(render, ("members", member, "address"))
 
 
-def file_set_input(
+def member_with_files(
     spec: ClusterSpec,
-    member: str,
+    host: SshTarget,
     settings: SettingsFiles,
     fingerprint: pulumi.Input[str],
     trust: pulumi.Output[dict[str, str]],
-) -> FileSetInput:
-    """Return the directory names of a member's release, settings and certificates (file set).
+) -> MemberInput:
+    """Return the member with the directory names of its release, settings and certificates.
 
     The result also has a digest of the contents whose change requires a restart of etcd.
     """
     release = spec.release.directory_name
-    served = served_name(member)
-    alias = served if spec.gateway_clients and served != member else ""
+    served = served_name(host.name)
+    alias = served if spec.gateway_clients and served != host.name else ""
     with_trust = pulumi.Output.all(settings, trust)
-    return FileSetInput(
+    file_set = FileSetInput(
         release=release,
         settings=settings.apply(files.settings_digest),
         credentials=fingerprint,
@@ -177,6 +176,7 @@ def file_set_input(
             lambda both: files.restart_digest(release, both[0], both[1], alias)
         ),
     )
+    return replace(member_input(host), revision=file_set, trust=trust.apply(files.trust_digest))
 
 
 def member_files(

@@ -31,8 +31,9 @@ from etcd_cluster.plan.preview.summary import (
     pause_message,
 )
 from etcd_cluster.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.plan.rollout.pausing import paused_in
 from etcd_cluster.plan.rollout.rollout import refuse_damaged
-from etcd_cluster.plan.steps import Pause, Refusal, Step
+from etcd_cluster.plan.steps import Refusal, Step
 from etcd_cluster.plan.unreachable import left_out_warning, with_quorum_repair
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.client_hosts.endpoints import missing_name_warnings
@@ -86,8 +87,7 @@ async def converge(
     warnings = (*verdict.findings, *reminders)
     for warning in warnings:
         warn(str(warning))
-    pauses = [step for step in planner(observation, desired) if isinstance(step, Pause)]
-    paused = tuple(name for pause in pauses for name in pause.members)
+    paused = paused_in(planner(observation, desired))
     if paused:
         print_progress(pause_message(desired, paused))
     print_progress(verdict_text(verdict, desired))

@@ -37,7 +37,8 @@ from etcd_cluster.plan.preview.summary import (
     health_summary,
 )
 from etcd_cluster.plan.repetition import repeated_step_error
-from etcd_cluster.plan.steps import Pause, Plan, Refusal, Start, Step
+from etcd_cluster.plan.rollout.pausing import as_planned
+from etcd_cluster.plan.steps import Plan, Refusal, Start, Step, is_done
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import CHANGED
 from etcd_cluster.state.accounts import ObservedAccounts
@@ -129,7 +130,7 @@ async def _do_steps(
             # A single missing or late answer must not leave the change unfinished.
             observation = await _observe_after_pause(desired, hosts)
             continue
-        if not steps or isinstance(steps[0], Pause):
+        if is_done(steps):
             return observation
         if turn == 0:
             _announce_plan(steps, observation, desired)
@@ -146,8 +147,9 @@ async def _do_steps(
         has_begun = True
         try:
             kept = observation.authentication if begins_unrelated(steps) else None
+            held = as_planned(steps, observation, desired)
             observation = await _apply_steps(
-                next_steps(steps), observation, desired, hosts, interrupts, done=done
+                next_steps(steps), observation, held, hosts, interrupts, done=done
             )
             accounts = kept
         except (UnreachableError, ScriptError, ChangedError) as error:

@@ -9,7 +9,6 @@ from functools import partial
 from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import ChangedError, NotHealthyError
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.accounts import apply_account_step
 from etcd_cluster.apply.firewall import update_firewalls
 from etcd_cluster.apply.leader import disarm_alarms, move_leader
@@ -42,7 +41,6 @@ from etcd_cluster.plan.steps import (
     PromoteLearner,
     RecordMembers,
     RecordRestarts,
-    RegainQuorum,
     RenewCertificates,
     RepairOwner,
     Restart,
@@ -57,7 +55,6 @@ from etcd_cluster.plan.steps import (
 from etcd_cluster.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.packets import describe_losses, lower_mtu_action
 from etcd_cluster.state.rebuilds import rebuild_mark
@@ -150,10 +147,6 @@ async def _apply_converge_step(  # noqa: C901, PLR0912
             await run_on_hosts(hosts, step.members, lambda name: _enable_script(observation[name]))
         case RepairOwner():
             await run_on_hosts(hosts, step.members, lambda _: Script("repair_owner"))
-        case RegainQuorum():
-            await _switch_members(step, observation, desired, hosts)
-            await run_on_hosts(hosts, step.members, lambda _: Script("start"))
-            await wait_healthy(desired, hosts, "step", _issues_without_quorum)
         case SwitchFileSet():
             await _switch_members(step, observation, desired, hosts)
         case RenewCertificates():
@@ -238,10 +231,6 @@ async def _switch_members(
         return switch_script(desired, name, restarted=observation[name].unit.is_started)
 
     await run_on_hosts(hosts, step.members, script_for)
-
-
-def _issues_without_quorum(observation: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    return () if observation.has_quorum else health_issues(observation, desired)
 
 
 async def _renew_certificates(

@@ -62,6 +62,11 @@ def restart_digest(
     return _digest({"release": release, **effective, **bundles})
 
 
+def trust_digest(bundles: Mapping[str, str]) -> str:
+    """Return a digest of a member's trust bundles, given by the names of their files."""
+    return _digest({name: text.strip() for name, text in bundles.items()})
+
+
 def _digest(texts: Mapping[str, str]) -> str:
     sha256 = hashlib.sha256()
     for name, text in sorted(texts.items()):

@@ -11,6 +11,8 @@ from typing import Any
 import yaml
 
 from etcd_cluster.common.decoding import MALFORMED
+from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.files import trust_digest
 from etcd_cluster.etcd.firewall import addresses_in, files_digest, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.observe.certificates import parse_certificates
@@ -35,6 +37,7 @@ except ImportError:  # PyYAML without libyaml
     from yaml import SafeLoader as Loader  # type: ignore[assignment]
 
 LINE_LENGTH = 300  # longer lines of the journal are cut after so many characters
+TRUST_BUNDLES = (paths.PEER_AUTHORITIES, paths.CLIENT_AUTHORITIES)
 
 
 def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
@@ -77,6 +80,8 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         release=release,
         settings=values["settings"],
         credentials=values["credentials"],
+        trust=trust_digest({name: values[name] for name in TRUST_BUNDLES}),
+        current_restart=values["current_restart"],
         last_good=last_good,
         last_good_release=last_good_release,
         earlier=tuple(pair for pair in file_sets if pair != (release, values["settings"])),
@@ -85,6 +90,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         identity=_parse_identity(values["identity"]),
         initial=_parse_initial(values["initial"]),
         data=bool(values["data"]),
+        database_file=_number_or_zero(values["database"]),
         archives=tuple(values["archives"].splitlines()),
         rebuild=values["rebuild"],
         restarts_due=tuple(values["restarts_due"].split()),

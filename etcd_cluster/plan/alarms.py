@@ -1,8 +1,6 @@
 """Refuses changes while the cause of an etcd alarm persists, then disarms the alarm. Pure."""
 
-from collections.abc import Collection
-
-from etcd_cluster.advice.actions import UP, Command, RemoveKey
+from etcd_cluster.advice.actions import UP, Command
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.plan import refusals
@@ -40,7 +38,8 @@ def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | 
     because etcd compares the size with the quota only at the next write. Return None if the cluster
     already has an alarm.
     """
-    size = max(database_sizes(observation).values(), default=0)
+    files = [host.database_file for host in observation.hosts]
+    size = max(database_sizes(observation).values() or files, default=0)
     quota = desired.preflight.quota
     if (
         not 0 < quota <= size
@@ -48,31 +47,16 @@ def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | 
         or not outdated_members(observation, desired)
     ):
         return None
+    free_space = fix_option(
+        Command(arguments=("free-space",), stack=desired.stack),
+        UP,
+        when="the current values fit into this quota",
+    )
     return refusals.refusal(
         f"the database has {size_text(size)}, but settings.quota is {size_text(quota)}. "
         "With this quota, etcd accepts no writes.",
         fix_option(raise_quota_action(size), UP),
-        fix_option(
-            Command(arguments=("free-space",), stack=desired.stack),
-            UP,
-            when="the current values fit into this quota",
-        ),
-    )
-
-
-def refuse_pause_in_alarm(
-    observation: Observation, desired: Desired, paused: Collection[str]
-) -> Refusal | None:
-    """Return a refusal if pausing a change before the `paused` members would prolong an alarm.
-
-    etcd rejects writes during an alarm, which is disarmed only after all members have the change.
-    """
-    if not paused or not ended_alarms(observation, desired):
-        return None
-    return refusals.refusal(
-        "etcd reports an alarm, and accepts no writes until the change has reached all members. "
-        f"But with pause_after, {refusals.comma_list(paused)} would wait.",
-        fix_option(RemoveKey(key=("pause_after",)), UP),
+        *([free_space] if observation.has_quorum else []),
     )
 
 

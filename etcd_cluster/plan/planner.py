@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
-from etcd_cluster.plan.accounts.order import with_account_steps
+from etcd_cluster.plan.accounts.order import refuse_enabling_in_pause, with_account_steps
 from etcd_cluster.plan.accounts.watches import with_restarts
 from etcd_cluster.plan.adoption.refusals import (
     adoption_options,
@@ -42,10 +42,16 @@ from etcd_cluster.plan.ownership import (
 )
 from etcd_cluster.plan.questions import is_checked, members_with_data
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
-from etcd_cluster.plan.rollout.pausing import refuse_machines_in_pause, within_pause
+from etcd_cluster.plan.rollout.pausing import (
+    held_back,
+    refuse_machines_in_pause,
+    refuse_pause_in_alarm,
+    waiting_members,
+    with_pause,
+)
 from etcd_cluster.plan.rollout.rollout import plan_rollout
 from etcd_cluster.plan.slow_disks import unless_disk_blocks
-from etcd_cluster.plan.steps import Plan, RecordNewMember, Refusal
+from etcd_cluster.plan.steps import Plan, RecordNewMember, Refusal, is_done
 from etcd_cluster.plan.unreachable import refuse_unreachable, with_quorum_repair
 from etcd_cluster.state.adoption.stages import members_to_take_over
 from etcd_cluster.state.desired import Desired
@@ -60,7 +66,8 @@ def plan(observation: Observation, desired: Desired) -> Plan | Refusal:
 
     Run only the first step, then plan again.
     """
-    return plan_reachable(observation, desired) or refuse_unreachable(observation, desired) or ()
+    planned = plan_reachable(observation, desired)
+    return (refuse_unreachable(observation, desired) if is_done(planned) else None) or planned
 
 
 def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal:
@@ -68,6 +75,20 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
 
     Unlike `plan`, return no steps instead of a refusal if only unreachable hosts need work.
     """
+    is_adoption = members_to_take_over(observation, desired)
+    waiting = () if is_adoption else waiting_members(observation, desired)
+    if in_alarm := refuse_pause_in_alarm(observation, desired, waiting):
+        planned = _plan_all_features(observation, desired)
+        # While a host is down, only --allow-interruption restarts members. It ends the outage.
+        return planned if isinstance(planned, Refusal) or observation.unreachable else in_alarm
+    held = held_back(observation, desired, waiting)
+    planned = _plan_all_features(observation, held)
+    return refuse_enabling_in_pause(planned, held, desired) or with_pause(
+        planned, observation, desired, waiting
+    )
+
+
+def _plan_all_features(observation: Observation, desired: Desired) -> Plan | Refusal:
     planned = unless_links_block(_plan_cluster(observation, desired), observation)
     planned = with_client_steps(
         unless_disk_blocks(planned, observation, desired), observation, desired
@@ -102,7 +123,7 @@ def plan_early_joins(observation: Observation, desired: Desired, *names: str) ->
     if refusal:
         return refusal
     planned = plan_joins(observation, desired, *names, rule=refuse_new_host)
-    return _with_quorum_advice(within_pause(planned, observation, desired), observation, desired)
+    return _with_quorum_advice(with_pause(planned, observation, desired), observation, desired)
 
 
 def _with_quorum_advice(

@@ -65,18 +65,12 @@ class Bootstrap(Step):
 
 
 class SwitchFileSet(Step):
-    """Switches members that are down to another file set, all at the same time.
+    """Switches members that are down on an untested file set to another one, all at the same time.
 
     Running members are restarted.
     """
 
     template = "switch {names} to the desired revision"
-
-
-class RegainQuorum(SwitchFileSet):
-    """Starts members that are down with the desired file set, and waits until there is a quorum."""
-
-    template = "start {names} with the configured files, and wait for quorum"
 
 
 class Start(Step):
@@ -277,6 +271,11 @@ class Refusal(Record):
 
 
 Plan = tuple[Step, ...]
+
+
+def is_done(planned: Plan | Refusal) -> bool:
+    """Return whether a run ends here with success: no step is left, or only a pause."""
+    return not isinstance(planned, Refusal) and all(isinstance(step, Pause) for step in planned)
 
 
 def plan_json(steps: Plan | Refusal) -> dict[str, object]:

@@ -95,6 +95,11 @@ class RotationPhases:
     completed: Rotation
     now: Rotation
 
+    @property
+    def is_revoking(self) -> bool:
+        """Whether this run belongs to a revocation. Its last phase ends the previous peer CA."""
+        return self.now.revoked or (self.completed.revoked and self.completed.phase != "done")
+
     def generations(self, *, may_pause: bool) -> list[int]:
         """Return the CA generations that the state must contain after this run.
 

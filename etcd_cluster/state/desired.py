@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
+from operator import not_
 from typing import Annotated, Literal, Self
 
 from pydantic import AliasChoices, ConfigDict, Field, SecretStr
@@ -105,6 +106,8 @@ class DesiredMember(Record):
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data is on a separate volume, which outlives the VM
     file_set: Annotated[FileSet, AS_REVISION] = UNDECIDED  # `shutdown` and `guard` get none
+    # The digest of its trust bundles. It is set only with `pause_after`, or in a revocation.
+    trust: str = Field(default="", exclude_if=not_)
     # Only on existing hosts: its `rebuild` now, and when its membership was created.
     rebuild: int = 0
     first_rebuild: int = 0
@@ -249,6 +252,10 @@ class Desired(Record):
     members: tuple[DesiredMember, ...]
     downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade
     pause_after: int = 0  # a change pauses after it has restarted so many members; 0: no pause
+    is_paused: bool = False  # the last rollout has ended with a pause
+    waiting: tuple[str, ...] = ()  # members that keep their own files: see plan/rollout/pausing.py
+    paused_version: str = ""  # of etcd, for which they wait
+    is_revoking: bool = False  # any phase of a revocation. It is set only with `pause_after`
     # --allow-interruption: to end an outage, members may pause while a host is unreachable.
     may_interrupt: bool = False
     stamps: str = ""  # never read: changing it makes Pulumi rerun the command
@@ -299,6 +306,11 @@ class Desired(Record):
     def names(self) -> tuple[str, ...]:
         """The names of all desired members, in the order of `members`."""
         return tuple(target.name for target in self.members)
+
+    @property
+    def version(self) -> str:
+        """The configured version of etcd. Members that wait in a pause can have another one."""
+        return self.paused_version or self.members[0].file_set.version
 
     @property
     def gateway_users(self) -> tuple[str, ...]:

@@ -163,7 +163,9 @@ class ObservedHost(Record):
     current: str | None
     release: str | None = None  # the release of the current file set
     settings: str = Field(default="", exclude=True)  # its settings
-    credentials: str = Field(default="", exclude=True)  # and its certificates
+    credentials: str = Field(default="", exclude=True)  # its certificates
+    trust: str = Field(default="", exclude=True)  # the digest of its trust bundles
+    current_restart: str = Field(default="", exclude=True)  # and its restart digest
     last_good: str | None = None  # the last good file set: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good file set
     # The host's other pairs of release and settings, the latest first. Read only after a crash.
@@ -174,6 +176,7 @@ class ObservedHost(Record):
     identity: Identity | None
     initial: InitialSettings | None
     data: bool  # the host has a write-ahead log
+    database_file: int = Field(default=0, exclude=True)  # bytes. Read only while etcd is down
     archives: tuple[str, ...] = Field(default=(), exclude=True)  # data from before it last left
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     # The members that must restart, because they may serve a watch of a client that lost access.

@@ -173,6 +173,7 @@ class World(Minors):
         state = ("active", "running") if self.healthy(name) else ("activating", "start")
         active, sub = state if machine.wanted else ("inactive", "dead")
         stored = machine.stored.get(machine.running or "", {})
+        current = machine.stored.get(machine.current or "", {})
         output = {
             "clock": str(self.now),
             "unit": f"LoadState=loaded\nActiveState={active}\nSubState={sub}\nNRestarts={machine.restarts}",
@@ -180,6 +181,9 @@ class World(Minors):
             **machine.links,
             "running": machine.running or "",
             "restart": stored.get("RESTART", ""),
+            "settings": current.get("SETTINGS", ""),
+            "credentials": current.get("CREDENTIALS", ""),
+            "current_restart": current.get("RESTART", ""),
             "identity": machine.identity or "",
             "initial": machine.initial or "",
             "data": "there" if machine.data else "",

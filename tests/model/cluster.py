@@ -154,7 +154,7 @@ def _settled(one: Cluster) -> Cluster:
 
 def _can_run(one: Cluster, number: int, host: Host) -> bool:
     file_set = host.running or host.current
-    if host.power == "off" or not host.wanted or file_set in {None, REFUSED}:
+    if host.power == "off" or not host.wanted or file_set is None or file_set.startswith(REFUSED):
         return False
     entry = one.entry(number)
     if host.data is None:

@@ -134,6 +134,8 @@ def _rolled(one: Cluster, number: int, *, restarted: bool) -> Doing:
     reached(one, number)
     before, wanted = one.hosts[number - 1], one.target.file_set
     switched = one.launch(number, current=wanted) if restarted else one.put(number, current=wanted)
+    if not one.quorum and len(one.target.members) > 1 and switched.runs(number):
+        return Doing((), switched)
     if whole(switched, switched.target.members) and not is_outdated(switched, number):
         return Doing((switched,), switched.put(number, last_good=wanted))
     previous = before.last_good or before.current

@@ -1,5 +1,6 @@
 """The file sets of members in the model, by name."""
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.desired import FileSet
 from tests.helpers.desired_states import file_set
 
@@ -12,6 +13,13 @@ FILE_SETS = {
     "older": file_set(release="3.5.31"),  # too old for an upgrade to 3.6
     "new": file_set(release="3.7.3"),
 }
+# A member that waits in a pause gets new certificates with its own release and settings.
+FILE_SETS |= {
+    f"{name}, renewed": copy_with(made, credentials="renewed")
+    for name, made in FILE_SETS.items()
+    if name not in {"plain", "renewed"}
+}
+NAMES = {made.id: name for name, made in FILE_SETS.items()}
 REFUSED = "refused"
 MINOR = {name: int(made.version.split(".")[1]) for name, made in FILE_SETS.items()}
 

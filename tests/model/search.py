@@ -6,11 +6,13 @@ from dataclasses import dataclass, field
 
 from etcd_cluster.plan.members.leave import plan_leave
 from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.rollout.pausing import as_planned, paused_in
 from etcd_cluster.plan.steps import Plan, Refusal
 from tests.model.cluster import Cluster, DesiredMember
 from tests.model.comings import Doing
 from tests.model.effects import doing
 from tests.model.endings import endangered, healed, hopeless, maybe_expelled
+from tests.model.file_sets import NAMES
 from tests.model.invariants import broken
 from tests.model.seen import Look, look, observation, wanted
 from tests.model.verdicts import disorder, matches_configuration, unclear
@@ -67,7 +69,9 @@ class Search:
         if isinstance(steps, Refusal) or not steps:
             return Doing((), None)
         try:
-            return doing(steps[0], one)
+            cut, done = doing(steps[0], _aimed(one, steps))
+            cut = tuple(other._replace(target=other.target._replace(file_set=one.target.file_set)) for other in cut)
+            return Doing(cut, done and done._replace(target=done.target._replace(file_set=one.target.file_set)))
         except AssertionError as error:
             raise AssertionError(report(one, steps, [str(error)])) from None
 
@@ -124,7 +128,16 @@ def judged(one: Cluster, steps: Plan | Refusal) -> Iterator[str]:
             yield "7: there is no step left, but the cluster does not match the configuration"
         return
     yield from disorder(one, steps)
-    yield from broken(one, steps[0])
+    yield from broken(_aimed(one, steps), steps[0])
+
+
+def _aimed(one: Cluster, steps: Plan) -> Cluster:
+    """The cluster whose target is the file set that the first step activates. In a pause, that can be another one."""
+    name = steps[0].members[0]
+    if name not in paused_in(steps):
+        return one
+    held = as_planned(steps, observation(look(one)), wanted(one.target))
+    return one._replace(target=one.target._replace(file_set=NAMES[held.target(name).file_set.id]))
 
 
 def report(one: Cluster, steps: Plan | Refusal, faults: list[str]) -> str:

@@ -34,6 +34,8 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "current": _links(machine.current),
         "settings": machine.current.names.settings if machine.current else "",
         "credentials": machine.current.names.credentials if machine.current else "",
+        "current_restart": machine.current.names.restart if machine.current else "",
+        **{f"{one}.crt": machine.current.files[one] for one in ("peer-ca", "client-ca") if machine.current},
         "file_sets": "\n".join(f"0 {one.release} {one.settings}" for one in recent),
         "last_good": _links(machine.last_good),
         "running": machine.running.id if machine.running else "",
@@ -61,6 +63,8 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     if machine.kept and machine.kept.stage:
         values["takeover"] = f"{machine.kept.stage} {machine.kept.token}"
         values["takeover_record"] = "" if machine.kept.stage == "taken" else machine.kept.record
+    if has_data and is_mounted and not machine.opened:
+        values["database"] = str(world.clusters[machine.data.cluster].size)
     if machine.opened:
         cluster = world.cluster_of(name)
         values["status"] = status_json(cluster, name, machine)

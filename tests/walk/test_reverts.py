@@ -5,7 +5,7 @@ import pytest
 from etcd_cluster.advice.actions import RevertKeys
 from tests.helpers.wrapping import one_line
 from tests.walk.commands import STATUS, UP, command
-from tests.walk.configuration import Hardware
+from tests.walk.configuration import GIB, Hardware
 from tests.walk.etcd import settle, write
 from tests.walk.histories import assert_leads_out, cluster, configure, killed_when
 from tests.walk.world import World
@@ -98,3 +98,42 @@ def test_restarts_before_a_stop_count_against_the_files_only_in_a_revert(*, is_r
     configure(world, settings="plain" if is_revert else "refused")
     assert (command(world, *UP).code == 0) == is_revert
     assert {world.machines[name].current.settings for name in ALL} == {"plain-2" if is_revert else "fragile-2"}
+
+
+@pytest.mark.parametrize("crashing", [ALL[1:], ALL], ids=["two", "three"])
+def test_files_that_failed_their_rollout_stay_on_no_member_that_crashes_for_another_reason(crashing: tuple) -> None:
+    world = crashed_after(EDITS["release"], ())
+    configure(world, settings="refused")
+    assert command(world, *UP).code == 1
+    for name in crashing:
+        world.machines[name].breaks_fragile = True
+    settle(world)
+    assert "was rolled back" in one_line(command(world, *UP).message)
+    assert_leads_out(world.copy())
+    for name in crashing:
+        world.machines[name].breaks_fragile = False
+    settle(world)
+    assert world.serving == [*ALL]
+
+
+def test_a_member_on_which_a_killed_run_left_failing_files_is_rolled_back_before_another_gets_them() -> None:
+    world = crashed_after(EDITS["release"])
+    configure(world, settings="refused")
+    world = killed_when(lambda later: later.machines["m1"].current.settings == "refused-2", world)
+    assert command(world, *UP).code == 1
+    assert {world.machines[name].current.settings for name in ALL} == {"plain-2"}
+
+
+def test_a_revert_without_quorum_does_not_lower_the_quota_below_the_database() -> None:
+    world = crashed_after({"settings": "fragile", "quota": 4})
+    world.cluster_of("m1").size = 3 * GIB
+    configure(world, settings="plain", quota=2)
+    refused = command(world, *UP)
+    assert (refused.code, "the database has 3" in refused.message) == (3, True)
+    assert_leads_out(world)
+
+
+def test_a_revert_reaches_all_crashing_members_of_five_despite_pause_after() -> None:
+    world = crashed_after(EDITS["settings"], size=5)
+    configure(world, settings="plain", pause_after=1)
+    assert (command(world, *UP).code, len(world.serving)) == (0, 5)

@@ -13,14 +13,17 @@ from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.wait import wait_healthy
+from etcd_cluster.plan.questions import members_in_firewalls, quorum_of
 from etcd_cluster.plan.rollout.upgrade import is_minor_upgrade, rollback_obstacle
 from etcd_cluster.plan.steps import Roll
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.health import health_issues, is_down, is_outdated, is_restart_needed
-from etcd_cluster.state.member_list import without_members
+from etcd_cluster.state.member_list import without_members, without_unreachable
 from etcd_cluster.state.observed import Observation, ObservedHost
+
+RUNNING_SECONDS = 3.0  # for so long, a member that waits for quorum must not exit
 
 
 async def roll_member(
@@ -29,6 +32,7 @@ async def roll_member(
     """Switch a member to its new release, settings and certificates, and wait until it is healthy.
 
     The health check covers the whole cluster, except other members that were already unhealthy.
+    Without quorum, the member must keep running, and bring quorum back if enough members run.
     Return the new observation, or None if any member was excluded. On failure, roll the member back
     if possible, and raise NotHealthyError.
     """
@@ -46,8 +50,14 @@ async def roll_member(
     if name not in unhealthy:
         host = await _record_running_file_set(host, hosts)
     await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
-    judge = partial(_issues_after_switch, target)
     try:
+        if not observation.has_quorum and len(desired.members) > 1:
+            checked = without_unreachable(observation, desired)
+            needed = quorum_of(len(members_in_firewalls(observation) or desired.names))
+            judge = partial(_issues_without_quorum, name, needed)
+            await wait_healthy(checked, hosts, "step", judge, stable_seconds=RUNNING_SECONDS)
+            return None  # a later step marks its files as good, when all members are healthy
+        judge = partial(_issues_after_switch, target)
         healthy = await wait_healthy(checked, hosts, "step", judge, tries_links=checked == desired)
     except NotHealthyError as error:
         if (host.last_good or host.current) == target.file_set.id:
@@ -81,6 +91,18 @@ def _issues_after_switch(
     if not issues and is_restart_needed(observation[target.name], target):
         return (HealthIssue(member=target.name, message="it still runs its previous file set"),)
     return issues
+
+
+def _issues_without_quorum(
+    name: str, needed: int, observation: Observation, desired: Desired
+) -> tuple[HealthIssue, ...]:
+    """Return () if the member runs, and either answers or waits for more of the `needed` members."""
+    running = {host.name for host in observation.hosts if host.identity and not is_down(host)}
+    has_joined = observation.has_quorum and name in observation.statuses
+    if has_joined or (name in running and len(running) < needed):
+        return ()
+    issues = health_issues(observation, desired)
+    return tuple(issue for issue in issues if issue.member in {name, *running})
 
 
 async def _roll_back(

@@ -2,8 +2,8 @@
 
 Permissions are granted before other steps can deliver files to a client. They are revoked, and
 authentication is enabled, after all other steps: until then, clients and tools may still use their
-previous files. They do not wait for a pause. In a new cluster, they come before the first client
-gets its files, so that no watch has to be closed.
+previous files. In a new cluster, they come before the first client gets its files, so that no watch
+has to be closed.
 """
 
 from etcd_cluster.advice.actions import AGAIN, UP, RevertKeys, Wait
@@ -22,7 +22,7 @@ from etcd_cluster.plan.client_hosts.steps import UpdateClient
 from etcd_cluster.plan.questions import outdated_members
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.rollout.pausing import WITHOUT_PAUSE
-from etcd_cluster.plan.steps import Bootstrap, Pause, Plan, Refusal
+from etcd_cluster.plan.steps import Bootstrap, Plan, Refusal
 from etcd_cluster.state.accounts import (
     DISABLE_AS_ROOT,
     ROOT,
@@ -59,14 +59,11 @@ def with_account_steps(
     if is_settled and refused:
         return refused
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
-    if refused := _refuse_enabling_in_pause((*plan, *closing), observation, desired):
-        return refused
-    pause = first_place(plan, lambda step: isinstance(step, Pause))
-    delivery = first_place(plan[:pause], lambda step: isinstance(step, UpdateClient))
+    delivery = first_place(plan, lambda step: isinstance(step, UpdateClient))
     is_complete = is_settled and len(observation.identities) == len(reachable.members)
     start = 0 if is_complete else delivery
     is_new = is_unused(observation, desired) and not outdated_members(observation, desired)
-    end = delivery if is_new or _has_bootstrap(plan) else pause
+    end = delivery if is_new or _has_bootstrap(plan) else len(plan)
     return (*plan[:start], *opening, *plan[start:end], *closing, *plan[end:])
 
 
@@ -74,21 +71,21 @@ def _has_bootstrap(plan: Plan) -> bool:
     return any(isinstance(step, Bootstrap) for step in plan)
 
 
-def _refuse_enabling_in_pause(
-    plan: Plan, observation: Observation, desired: Desired
+def refuse_enabling_in_pause(
+    plan: Plan | Refusal, held: Desired, desired: Desired
 ) -> Refusal | None:
     """Return a refusal if authentication would be turned on while hosts wait for certificates.
 
-    The tools on these hosts may not be root yet.
+    The tools on these hosts may not be root yet. `held` is `desired` with the pause applied.
     """
     waiting = [
         name
-        for step in plan
-        if isinstance(step, Pause)
-        for name in step.members
-        if observation[name].credentials != desired.target(name).file_set.credentials
+        for name in held.waiting
+        if held.target(name).file_set.credentials != desired.target(name).file_set.credentials
     ]
-    if not waiting or not any(isinstance(step, EnableAuthentication) for step in plan):
+    if isinstance(plan, Refusal) or not waiting:
+        return None
+    if not any(isinstance(step, EnableAuthentication) for step in plan):
         return None
     return refusal(
         f"authentication cannot be turned on, because {comma_list(waiting)} must get new "

@@ -22,7 +22,6 @@ from etcd_cluster.plan.refusals import comma_list
 from etcd_cluster.plan.rollout.restarts import due_restarts, may_interrupt_one, one_at_a_time
 from etcd_cluster.plan.steps import (
     Bootstrap,
-    Pause,
     Plan,
     PostponeRestarts,
     RecordRestarts,
@@ -58,11 +57,10 @@ def with_restarts(
             planned = (*planned[:first], record, *planned[first:])
     if not due:
         return planned
-    pause = first_place(planned, lambda step: isinstance(step, Pause))
-    steps = (*planned[:pause], *_plan_restarts(due, observation, desired), *planned[pause:])
+    steps = (*planned, *_plan_restarts(due, observation, desired))
     if steps and isinstance(steps[0], PostponeRestarts):
         return _refuse_restarts(due, observation, desired) or steps
-    return steps if pause else unless_links_block(steps, observation)
+    return steps if planned else unless_links_block(steps, observation)
 
 
 def is_unused(observation: Observation, desired: Desired) -> bool:

@@ -339,7 +339,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
 
 def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
     """Return a refusal if the desired etcd version cannot take over a member being adopted."""
-    wanted = Version.parse(desired.members[0].file_set.version)
+    wanted = Version.parse(desired.version)
     for name, former in formers.items():
         running = Version.parse(former.version.partition("-")[0])
         minor = look.minor_for_takeover(former.version)

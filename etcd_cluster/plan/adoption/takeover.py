@@ -92,4 +92,4 @@ def _plan_unfinished(observation: Observation, desired: Desired) -> Plan | Refus
 
 
 def _changes_minor(former: FormerEtcd, desired: Desired) -> bool:
-    return minor_version(former.version) != minor_version(desired.members[0].file_set.version)
+    return minor_version(former.version) != minor_version(desired.version)

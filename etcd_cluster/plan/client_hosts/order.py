@@ -13,7 +13,6 @@ from etcd_cluster.plan.client_hosts.problems import (
     refuse_lost_names,
 )
 from etcd_cluster.plan.client_hosts.restore import plan_start
-from etcd_cluster.plan.client_hosts.steps import ClientStep
 from etcd_cluster.plan.client_hosts.updates import (
     configured_urls,
     observed_pairs,
@@ -24,7 +23,6 @@ from etcd_cluster.plan.questions import outdated_members, voting_entries
 from etcd_cluster.plan.steps import (
     Downgrade,
     MoveLeader,
-    Pause,
     Plan,
     Refusal,
     RemoveMember,
@@ -69,10 +67,7 @@ def with_client_steps(
     steps = _with_host_steps(planned, observation, desired)
     if isinstance(steps, Refusal):
         return steps
-    pause = first_place(steps, lambda step: isinstance(step, Pause))
-    if any(isinstance(step, ClientStep) for step in steps[pause:]):
-        return steps  # the ConfigMap is updated only after the nodes
-    return (*steps[:pause], *plan_kubeadm_configs(observation, desired), *steps[pause:])
+    return (*steps, *plan_kubeadm_configs(observation, desired))
 
 
 def _with_host_steps(planned: Plan, observation: Observation, desired: Desired) -> Plan | Refusal:
@@ -83,16 +78,15 @@ def _with_host_steps(planned: Plan, observation: Observation, desired: Desired) 
     steps = _client_steps(observation, desired, configured_urls(desired))
     if desired.revokes_clients or members_to_take_over(observation, desired):
         return (*planned, *steps)  # before that, members do not accept the files
-    pause = first_place(planned, lambda step: isinstance(step, Pause))
-    if change < pause and (refusal := _refuse_lost_names(observation, desired)):
+    if change < len(planned) and (refusal := _refuse_lost_names(observation, desired)):
         return planned[:change] or refusal
     urgent = _unable_to_reconnect(observation, desired) | _with_dead_password(observation, desired)
     first, _ = _split_steps(steps, urgent | _with_ending_names(observation, desired), desired)
-    changed = {name for step in planned[:pause] for name in step.members}
+    changed = {name for step in planned for name in step.members}
     if (expected := with_next_names(observation, desired, changed)) is not observation:
         steps = _client_steps(expected, desired, configured_urls(desired))
     last = [step for step in steps if step not in first]
-    return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
+    return (*planned[:change], *first, *planned[change:], *last)
 
 
 def with_endpoint_steps(
@@ -233,7 +227,7 @@ def is_change(step: Step) -> bool:
     """Return whether the step is part of a rollout to healthy members, rather than a repair."""
     if isinstance(step, Roll):
         return not step.reason
-    return isinstance(step, MoveLeader | Downgrade | Pause)
+    return isinstance(step, MoveLeader | Downgrade)
 
 
 def _with_steps_before_removal(

@@ -29,15 +29,15 @@ from etcd_cluster.plan.preview.summary import (
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.plan.refusals import IssueRefusal, comma_list, mixed_up_hosts
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore, restore_command
+from etcd_cluster.plan.rollout.down_members import members_for_quorum
 from etcd_cluster.plan.steps import (
-    Pause,
     Plan,
     Refusal,
-    RegainQuorum,
     RemoveMember,
     ReplaceMember,
     Roll,
     Step,
+    is_done,
 )
 from etcd_cluster.plan.unreachable import (
     can_skip_unreachable,
@@ -125,7 +125,7 @@ def preview(
         describe_leaving(observation, desired, joining)
     )
     result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
-    reverted = (name for step in steps if isinstance(step, RegainQuorum) for name in step.members)
+    reverted = members_for_quorum(observation, desired)
     if issues := _issues_for_a_person(observation, desired, {*recreated, *joining, *reverted}):
         repair = (
             fix_option(repair_action(issues)),
@@ -316,6 +316,6 @@ def _options_to_continue(steps: Plan, observation: Observation, desired: Desired
         )
     if not steps:
         return ()
-    if isinstance(steps[0], Pause):
+    if is_done(steps):
         return options_to_unpause(desired)
     return (fix_option(UP),)

@@ -13,15 +13,22 @@ from etcd_cluster.plan.questions import (
 from etcd_cluster.plan.rollout.upgrade import has_desired_minor
 from etcd_cluster.plan.steps import (
     Plan,
-    RegainQuorum,
     RenewCertificates,
     RepairOwner,
     RestartFrozen,
+    Roll,
     Start,
     SwitchFileSet,
 )
+from etcd_cluster.state.causes import known_cause
 from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.health import is_down, is_outdated, is_restart_needed
+from etcd_cluster.state.health import (
+    has_unrecorded_file_set,
+    is_down,
+    is_outdated,
+    is_restart_needed,
+)
+from etcd_cluster.state.last_change import crashes_without_cause
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.rebuilds import is_repaired_by_rebuild
@@ -57,15 +64,16 @@ def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
 
 
 def plan_start_outdated(observation: Observation, desired: Desired, down: Collection[str]) -> Plan:
-    """Plan to bring back the outdated members in `down`, without waiting for a health check.
+    """Plan to bring back the outdated members in `down`.
 
-    A health check could pass only after all of them are back. If an interrupted run left members on
-    a file set (release, settings and certificates) that was never healthy, that may be why they are
-    down, so they switch to the desired one. Without quorum, so do members that have crashed, which
-    is how a revert reaches them. With quorum, stopped members start with the file set they have.
+    Without quorum, members that have crashed are rolled, which is how a revert reaches them. If an
+    interrupted run left members on a file set (release, settings and certificates) that was never
+    healthy, that may be why they are down, so they switch to the desired one. With quorum, stopped
+    members start with the file set they have.
     """
-    if needed := _members_for_quorum(observation, desired, down):
-        return (RegainQuorum(members=needed, reason="down on previous files"),)
+    if needed := members_for_quorum(observation, desired):
+        names = (*_failing_with_new_files(observation, desired), *needed)
+        return tuple(Roll(members=(name,), restarted=True, reason="no quorum") for name in names)
     if untested := tuple(name for name in down if _has_untested_file_set(observation[name])):
         return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
     stopped = tuple(name for name in down if not observation[name].unit.is_started)
@@ -74,14 +82,26 @@ def plan_start_outdated(observation: Observation, desired: Desired, down: Collec
     return ()
 
 
-def _members_for_quorum(
-    observation: Observation, desired: Desired, down: Collection[str]
-) -> tuple[str, ...]:
-    """Return the members in `down` that get the desired files because there is no quorum.
+def _failing_with_new_files(observation: Observation, desired: Desired) -> tuple[str, ...]:
+    """Return the members that crash with the desired files, and can be rolled back.
+
+    They must run with these files before another member gets them.
+    """
+    hosts = [observation[target.name] for target in reached_members(observation, desired)]
+    return names_of(
+        host
+        for host in hosts
+        if host.last_good and has_unrecorded_file_set(host, desired.target(host.name))
+        if crashes_without_cause(host, observation)
+    )
+
+
+def members_for_quorum(observation: Observation, desired: Desired) -> list[str]:
+    """Return the members that get the desired files to bring quorum back, in this order.
 
     A member that runs keeps its files, because it may still serve clients. So does one with another
-    minor version, whose change needs a healthy cluster. The only member gets a Roll step instead,
-    which can roll it back.
+    minor version, whose change needs a healthy cluster. A member with a fault of its own comes
+    last, because its failure ends the run.
     """
     has_quorum = observation.has_quorum or observation.unread_voters
     if (
@@ -89,13 +109,14 @@ def _members_for_quorum(
         or len(desired.members) == 1
         or not can_repairs_bring_quorum(observation, desired)
     ):
-        return ()
-    return tuple(
+        return []
+    names = [
         name
-        for name in down
+        for name in down_and_outdated(observation, desired)
         if is_down(observation[name]) and has_desired_minor(observation[name], desired.target(name))
         if not _needs_only_a_start(observation[name], desired.target(name))
-    )
+    ]
+    return sorted(names, key=lambda name: known_cause(observation[name], observation) is not None)
 
 
 def _needs_only_a_start(host: ObservedHost, target: DesiredMember) -> bool:

@@ -98,5 +98,5 @@ def _data_minors(observation: Observation) -> set[str]:
 
 def _desired_minor(desired: Desired) -> str:
     """Return the desired minor version of all members, or "" if it is not known yet."""
-    minor = minor_version(desired.members[0].file_set.version)
+    minor = minor_version(desired.version)
     return minor if minor.replace(".", "").isdigit() else ""

@@ -1,19 +1,22 @@
 """Keeps the promise of `pause_after`, on every path that changes members. Pure.
 
 A successful run has changed no more members than the setting allows, or its plan names the rule
-that overrode it.
+that overrode it. The desired state of a waiting member is the release and the settings that it has.
+So the other planners know nothing of the pause, and renew, repair and restart it like any member.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from etcd_cluster.advice.actions import UP, RemoveKey, RevertKeys
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.plan.questions import names_of, quorum_of, reached_members
+from etcd_cluster.plan.questions import names_of, quorum_of, reached_members, unhealthy_members
 from etcd_cluster.plan.refusals import comma_list, refusal
-from etcd_cluster.plan.steps import Plan, Refusal, Roll, StartLearner, Step, SwitchFileSet
-from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.health import is_outdated, is_restart_needed
+from etcd_cluster.plan.rollout.down_members import members_for_quorum
+from etcd_cluster.plan.rollout.rollout import restart_order
+from etcd_cluster.plan.steps import Pause, Plan, Refusal, Roll, StartLearner, Step, SwitchFileSet
+from etcd_cluster.state.alarms import ended_alarms
+from etcd_cluster.state.desired import Desired, DesiredMember, FileSet
 from etcd_cluster.state.observed import Observation, ObservedHost
 
 WITHOUT_PAUSE = fix_option(
@@ -21,38 +24,116 @@ WITHOUT_PAUSE = fix_option(
 )
 
 
-def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
-    """Return the members in `restarts` that must wait because of the setting `pause_after`.
+def waiting_members(observation: Observation, desired: Desired) -> tuple[str, ...]:
+    """Return the sorted names of the members that `pause_after` keeps from getting the change."""
+    if not desired.pause_after or not observation.identities:
+        return ()
+    changed, unchanged = _changed_and_unchanged(observation, desired)
+    if _is_majority(changed, desired):
+        return ()
+    # A host that is down during a pause can be the one that has the change.
+    unknown = len(observation.unreachable) if desired.is_paused else 0
+    allowed = max(0, desired.pause_after - len(changed) - unknown)
+    order = restart_order(observation, unchanged, unhealthy_members(observation, desired))
+    # A member that has tried an earlier change tries this one too. Otherwise, two would have it.
+    parts = {name: (observation[name].release, observation[name].settings) for name in order}
+    order.sort(key=lambda name: [*parts.values()].count(parts[name]))
+    crashed = _crashed_members(observation, desired)
+    later = [desired.target(name) for name in sorted(order[allowed:]) if name not in crashed]
+    return names_of(
+        one for one in later if _own_files(observation[one.name], one, desired) != one.file_set
+    )
 
-    `restarts` lists, in order, the members that still need a change. `pause_after` is the number of
-    members that get it before the rollout pauses.
+
+def held_back(observation: Observation, desired: Desired, waiting: Collection[str]) -> Desired:
+    """Return the desired state in which the `waiting` members keep their release and settings."""
+    if not waiting:
+        return desired
+    members = [
+        copy_with(target, file_set=_own_files(observation[target.name], target, desired))
+        if target.name in waiting
+        else target
+        for target in desired.members
+    ]
+    return copy_with(
+        desired, members=tuple(members), waiting=tuple(waiting), paused_version=desired.version
+    )
+
+
+def as_planned(steps: Plan, observation: Observation, desired: Desired) -> Desired:
+    """Return the desired state with which these steps must be applied."""
+    return held_back(observation, desired, paused_in(steps))
+
+
+def paused_in(steps: Plan | Refusal) -> tuple[str, ...]:
+    """Return the members that wait when this plan is done."""
+    if isinstance(steps, Refusal) or not steps or not isinstance(steps[-1], Pause):
+        return ()
+    return steps[-1].members
+
+
+def _own_files(host: ObservedHost, target: DesiredMember, desired: Desired) -> FileSet:
+    """Return the files of a waiting member: its own, with the configured certificates if possible.
+
+    Other trust bundles need a restart. They wait, unless they revoke keys or end an outage.
     """
-    changed = len(desired.members) - len(restarts)
-    if not desired.pause_after or _overriding_rule(desired, changed):
-        return set()
-    allowed = max(0, desired.pause_after - changed)
-    return set(restarts[allowed:])
+    wanted = target.file_set
+    own = FileSet(
+        release=host.release or "",
+        settings=host.settings,
+        credentials=wanted.credentials,
+        restart=host.current_restart,
+    )
+    if host.trust == target.trust:
+        return own
+    if not (_is_revoking(desired) or host.expired):
+        return copy_with(own, credentials=host.credentials)
+    # The real digest is unknown. With this one, any other file set needs a restart.
+    return wanted if own.id == wanted.id else copy_with(own, restart=own.id)
 
 
-def within_pause(
-    steps: Plan | Refusal, observation: Observation, desired: Desired
+def with_pause(
+    steps: Plan | Refusal, observation: Observation, desired: Desired, waiting: Collection[str] = ()
 ) -> Plan | Refusal:
-    """Return the steps, each with the rule that lets it ignore `pause_after`, or refuse them."""
+    """Return the steps and the pause, each step with the rule that overrides it, or refuse them."""
     if not desired.pause_after or isinstance(steps, Refusal):
         return steps
-    unchanged = _unchanged_members(observation, desired)
-    rule = _overriding_rule(desired, len(desired.members) - len(unchanged))
+    changed, unchanged = _changed_and_unchanged(observation, desired)
+    rule, crashed = _overriding_rule(desired, changed), _crashed_members(observation, desired)
 
     def with_rule(step: Step) -> Step:
-        why = "these members are down" if isinstance(step, SwitchFileSet) else rule
-        is_change = isinstance(step, Roll | SwitchFileSet) and unchanged & {*step.members}
-        if not (why and (is_change or (unchanged and isinstance(step, StartLearner)))):
+        is_forced = isinstance(step, SwitchFileSet) or not crashed.isdisjoint(step.members)
+        why = "these members are down" if is_forced else rule
+        names = set(step.members).difference(waiting)
+        is_change = isinstance(step, Roll | SwitchFileSet) and unchanged & names
+        is_join = isinstance(step, StartLearner) and unchanged and names
+        if not (why and (is_join or (is_change and (is_forced or not waiting)))):
             return step
         reasons = filter(None, (step.reason, f"pause_after does not apply, because {why}"))
         return copy_with(step, reason="; ".join(reasons))
 
-    joining = [step.members[0] for step in steps if isinstance(step, StartLearner)]
-    return refuse_joins_in_pause(observation, desired, joining) or tuple(map(with_rule, steps))
+    joining = {step.members[0] for step in steps if isinstance(step, StartLearner)}
+    pause = (Pause(members=tuple(waiting)),) if waiting else ()
+    return refuse_joins_in_pause(observation, desired, joining.difference(waiting)) or (
+        *map(with_rule, steps),
+        *pause,
+    )
+
+
+def refuse_pause_in_alarm(
+    observation: Observation, desired: Desired, waiting: Collection[str]
+) -> Refusal | None:
+    """Return a refusal if the `waiting` members would prolong an alarm.
+
+    etcd rejects writes during an alarm, which is disarmed only after all members have the change.
+    """
+    if not waiting or not ended_alarms(observation, desired):
+        return None
+    return refusal(
+        "etcd reports an alarm, and accepts no writes until the change has reached all members. "
+        f"But with pause_after, {comma_list(waiting)} would wait.",
+        fix_option(RemoveKey(key=("pause_after",)), UP),
+    )
 
 
 def refuse_joins_in_pause(
@@ -62,18 +143,10 @@ def refuse_joins_in_pause(
 
     A member can join only with the configured files, because a new host has no others.
     """
-    if not desired.pause_after:
+    if not desired.pause_after or not joining:
         return None
-    unchanged = _unchanged_members(observation, desired)
-    changed = {host.name for host in observation.hosts if host.current} - unchanged
-    # It is not known whether other certificates of a member that is down are a change.
-    changed -= {
-        name
-        for name in changed.intersection(joining)
-        if is_outdated(observation[name], desired.target(name))
-    }
-    waiting = unchanged & observation.statuses.keys()
-    if not waiting or _overriding_rule(desired, len(changed)):
+    changed, unchanged = _changed_and_unchanged(observation, desired)
+    if unchanged.isdisjoint(observation.statuses) or _overriding_rule(desired, changed):
         return None
     if len(changed.union(joining)) <= max(desired.pause_after, len(changed)):
         return None
@@ -106,22 +179,41 @@ def refuse_machines_in_pause(
     )
 
 
-def _overriding_rule(desired: Desired, changed: int) -> str:
-    """Return why no member waits if `changed` members have the change, or "" if the pause holds."""
-    if desired.revokes_clients:
-        return "a revocation must reach all members"
-    if changed >= quorum_of(len(desired.members)):  # so undoing a paused change is never paused
+def _overriding_rule(desired: Desired, changed: Collection[str]) -> str:
+    """Return why a member may get the configured files despite the pause, or "" if none may."""
+    if _is_majority(changed, desired):
         return "a majority has the configured files"
-    return ""
+    return "a revocation must reach all members" if _is_revoking(desired) else ""
 
 
-def _unchanged_members(observation: Observation, desired: Desired) -> set[str]:
-    """Return the members that lack the change. New certificates alone are not a change."""
-    targets = reached_members(observation, desired)
-    return {*names_of(one for one in targets if _lacks_change(observation[one.name], one))}
+def _crashed_members(observation: Observation, desired: Desired) -> set[str]:
+    """Return the members that need the configured files for a quorum, or to end their crashes."""
+    reverted = (
+        target.name
+        for target in reached_members(observation, desired)
+        if observation[target.name].is_revert(target.file_set)
+    )
+    return {*members_for_quorum(observation, desired), *reverted}
 
 
-def _lacks_change(host: ObservedHost, target: DesiredMember) -> bool:
-    if host.running or not host.current:
-        return is_restart_needed(host, target)
-    return (host.release, host.settings) != (target.file_set.release, target.file_set.settings)
+def _is_revoking(desired: Desired) -> bool:
+    return desired.is_revoking or desired.revokes_clients
+
+
+def _is_majority(changed: Collection[str], desired: Desired) -> bool:
+    """Return whether a majority has the change. So undoing a paused change is never paused."""
+    return len(changed) >= quorum_of(len(desired.members))
+
+
+def _changed_and_unchanged(observation: Observation, desired: Desired) -> tuple[set[str], set[str]]:
+    """Return the members that have the change, and those that need a restart to get it."""
+    changed, unchanged = set(), set()
+    for target in reached_members(observation, desired):
+        host, wanted = observation[target.name], target.file_set
+        parts = (host.release, host.settings, host.trust)
+        has_same_parts = parts == (wanted.release, wanted.settings, target.trust)
+        if host.current == wanted.id or host.current_restart == wanted.restart or has_same_parts:
+            changed.add(host.name)
+        elif host.current:
+            unchanged.add(host.name)
+    return changed, unchanged

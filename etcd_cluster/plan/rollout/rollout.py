@@ -4,12 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
-from etcd_cluster.plan.alarms import (
-    plan_disarm,
-    refuse_alarms,
-    refuse_pause_in_alarm,
-    refuse_small_quota,
-)
+from etcd_cluster.plan.alarms import plan_disarm, refuse_alarms, refuse_small_quota
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.members.join import JoinRule, refuse_moved, refuse_renamed
 from etcd_cluster.plan.members.membership import plan_membership, refuse_minority
@@ -33,11 +28,9 @@ from etcd_cluster.plan.rollout.down_members import (
     plan_renewal,
     plan_start_outdated,
 )
-from etcd_cluster.plan.rollout.pausing import paused_members, within_pause
-from etcd_cluster.plan.rollout.upgrade import first_of_minor, refuse_release
+from etcd_cluster.plan.rollout.upgrade import first_of_minor, refuse_other_minor, refuse_release
 from etcd_cluster.plan.steps import (
     MoveLeader,
-    Pause,
     Plan,
     RecordMembers,
     Refusal,
@@ -68,12 +61,15 @@ def plan_rollout(observation: Observation, desired: Desired, rule: JoinRule) -> 
 
     `rule` is an additional check that can refuse the join of a member.
     """
-    planned = within_pause(_plan_changes(observation, desired, rule), observation, desired)
+    planned = _plan_changes(observation, desired, rule)
     if isinstance(planned, Refusal) or observation.unreachable:
         return planned
     rebuilds = plan_rebuilds(observation, desired)
     rebuilt = {step.members[0] for step in rebuilds}
-    return refuse_full_disks(observation, rebuilt) or (*planned, *rebuilds)
+    # During a pause, no other member may run the minor version with which this one would join.
+    lone = (refuse_other_minor(observation, desired, name) for name in rebuilt if desired.waiting)
+    refusal = refuse_full_disks(observation, rebuilt) or next(filter(None, lone), None)
+    return refusal or (*planned, *rebuilds)
 
 
 def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
@@ -111,11 +107,14 @@ def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) ->
     if membership:
         return membership
 
-    # A single member that is down is rolled, with a health check, unless it waits in a pause.
-    # If several are down, none can become healthy before the others are back.
-    is_rolled = len(down) == 1 and not _paused_members(observation, desired).issuperset(down)
-    if start_down and not (observation.has_quorum and is_rolled):
-        return (*start_down, *_plan_file_sets(observation, desired))
+    # With quorum, a single member that is down needs only its Roll.
+    if start_down and not (observation.has_quorum and len(down) == 1):
+        rolled = [step.members for step in start_down if isinstance(step, Roll)]
+        later = _plan_file_sets(observation, desired)
+        return (
+            *start_down,
+            *(step for step in later if not (isinstance(step, Roll) and step.members in rolled)),
+        )
 
     # All members that can start were started. No step repairs what is refused here.
     if unreachable := refuse_unreachable(observation, desired):
@@ -125,7 +124,6 @@ def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) ->
         or refuse_minority(observation, desired)
         or refuse_alarms(observation, desired)
         or _refuse_change_without_quorum(observation, desired)
-        or refuse_pause_in_alarm(observation, desired, _paused_members(observation, desired))
         # Another file set may read the data, for example after a downgrade that was not finished.
         or refuse_damaged(observation, desired, besides=outdated_members(observation, desired))
         or _plan_new_ids(observation, desired)
@@ -147,7 +145,7 @@ def _plan_without_unreachable(
         or plan_rebuilds(observation, desired)
     ):
         return refusal
-    others = copy_with(without_unreachable(observation, desired), pause_after=0)
+    others = without_unreachable(observation, desired)
     # Members are recorded only when all of them are healthy.
     steps = tuple(
         one for one in _plan_file_sets(observation, others) if not isinstance(one, RecordMembers)
@@ -211,22 +209,19 @@ def _plan_new_ids(observation: Observation, desired: Desired) -> Plan:
 def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
     """Plan to switch outdated members to the desired file set, and to restart failing ones.
 
-    A file set is a member's etcd release, settings and certificates. If the setting `pause_after`
-    limits how many members are changed, the remaining members keep theirs.
+    A file set is a member's etcd release, settings and certificates.
     """
     all_members = desired.names
     reached = names_of(reached_members(observation, desired))
     unhealthy = unhealthy_members(observation, desired)
     outdated = set(outdated_members(observation, desired))
-    paused = _paused_members(observation, desired)
-    switching = outdated - paused
     unrecorded = [
         name for name in reached if has_unrecorded_file_set(observation[name], desired.target(name))
     ]
     interrupted = _interrupted_members(observation, desired, unhealthy)
     # The user may have removed the cause since the last attempt. Only a start shows this.
-    failing = {name for name in reached if failure_cause(observation[name])} - paused
-    rolled = switching | interrupted | failing
+    failing = {name for name in reached if failure_cause(observation[name])}
+    rolled = outdated | interrupted | failing
 
     steps: list[Step] = []
     if starting := unhealthy - rolled:
@@ -244,9 +239,7 @@ def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
     if pending and not new_members:
         reason = f"new revision not recorded yet: {', '.join(pending)}"
         steps.append(RecordMembers(members=all_members, reason=reason))
-    if paused:
-        steps.append(Pause(members=tuple(sorted(paused))))
-    elif switching:
+    if outdated and not desired.waiting:
         steps += downgrade.steps_after_restarts(observation, desired)
     return tuple(steps)
 
@@ -291,14 +284,6 @@ def _is_recorded(host: ObservedHost) -> bool:
     """Return whether the host has a member identity and the initial cluster state `existing`."""
     is_existing = host.initial is not None and host.initial.state == "existing"
     return host.identity is not None and is_existing
-
-
-def _paused_members(observation: Observation, desired: Desired) -> set[str]:
-    order = restart_order(
-        observation, outdated_members(observation, desired), unhealthy_members(observation, desired)
-    )
-    restarts = [name for name in order if _needs_restart(observation, desired, name)]
-    return paused_members(desired, restarts)
 
 
 def _needs_restart(observation: Observation, desired: Desired, name: str) -> bool:

@@ -23,12 +23,14 @@ SNAPSHOTS = f"{paths.ROOT}/snapshots"
 
 def refuse_release(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the cluster cannot change from the running release to the desired one."""
+    if desired.waiting and observation.reached.keys() <= set(desired.waiting):
+        return None  # no member changes its release in this run
     running = _running_versions(observation)
     # Members that leave may be unhealthy: they are removed first.
     tolerant = copy_with(desired, leaving_urls=leaving_urls(observation, desired))
     unhealthy = unhealthy_members(observation, tolerant)
     enabled_downgrade = downgrade_target(observation)
-    for wanted in set(filter(None, map(_desired_version, desired.members))):
+    if wanted := _parse_version(desired.version):
         obstacle = upgrade_obstacle(
             running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=enabled_downgrade
         )
@@ -64,7 +66,7 @@ def _refuse_full_disk(
     observation: Observation, desired: Desired, running: Collection[Version]
 ) -> Refusal | None:
     """Return a refusal if the leader lacks space for the snapshot before a minor version change."""
-    wanted = _desired_version(desired.members[0])
+    wanted = _parse_version(desired.version)
     if wanted is None or downgrade_target(observation) == wanted.minor:
         return None
     if any(version.minor == wanted.minor for version in running):

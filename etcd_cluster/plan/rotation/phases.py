@@ -85,10 +85,9 @@ def refuse_idle_revocation(phases: RotationPhases, generation: int) -> Refusal |
 
     `generation` is the configured CA generation.
     """
-    last, now = phases.completed, phases.now
-    is_revoked = now.revoked or (last.revoked and last.phase != "done")
-    if is_revoked:
+    if phases.is_revoking:
         return None
+    now = phases.now
     unwanted = fix_option(
         RemoveKey(key=REVOKE_FORMER.key),
         UP,

@@ -84,7 +84,7 @@ def test_one_run_reverts_a_change_without_quorum(
     assert (bool(revert), "etcd-cluster restore" in earlier) == (True, False)
 
     cluster.configure(before)
-    assert "with the configured files, and wait for quorum" in one_line(cluster.pulumi("up", "--yes"))
+    assert "(no quorum)" in one_line(cluster.pulumi("up", "--yes"))
     assert ids(machines) == identity
     for name in crashing:
         machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")

@@ -12,7 +12,6 @@ from etcd_cluster.plan.steps import (
     RemoveMember,
     Roll,
     Start,
-    SwitchFileSet,
 )
 from etcd_cluster.state.observed import Entry, InitialSettings, Observation
 from tests.helpers.desired_states import COME_IN, JOIN, desired, file_set
@@ -41,7 +40,7 @@ def test_a_crashing_file_set_of_an_interrupted_run_is_replaced_without_quorum() 
     seen, _ = confirmed(2)
     crashing = {"current": file_set("bad").id, "running": None, "restart": None, "unit": UNITS[1]}
     seen = changed(changed(seen, "m1", **MUTE), "m2", **MUTE, **crashing)
-    assert first(plan(seen, desired(2, file_set("faster")))) == (SwitchFileSet, ("m2",))
+    assert first(plan(seen, desired(2, file_set("faster")))) == (Roll, ("m2",))
 
 
 def test_a_stopped_member_does_not_switch_its_file_set_without_quorum() -> None:

@@ -25,7 +25,8 @@ def having(size: int, *names: str) -> Observation:
     """A healthy cluster in which these members have the new file set."""
     seen, _ = confirmed(size)
     for name in names:
-        seen = changed(seen, name, current=NEW.id, last_good=NEW.id, running=NEW.id, restart=NEW.restart)
+        seen = changed(seen, name, current=NEW.id, settings=NEW.settings, current_restart=NEW.restart)
+        seen = changed(seen, name, last_good=NEW.id, running=NEW.id, restart=NEW.restart)
     return seen
 
 

@@ -258,6 +258,7 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   # etcd logs this every few seconds while it waits for quorum.
   if [[ "$process" != 0 && "$latest" == *"failed to publish local member"* ]]; then report_own_members; fi
   [[ "$unit" == *NRestarts=0* && "$unit" == *Result=success* ]] || report file_sets "$(print_file_sets | sort -rn)"
+  report database "$(exec stat -c %s "$ROOT/data/member/snap/db" 2>/dev/null)"
   # For root, only a read-only file system is not writable.
   for place in "$ROOT/data" "$ROOT"; do
     if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
@@ -278,6 +279,8 @@ report_disabled_units
 report_addresses
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
+from_file current_restart "$ROOT/current/restart"
+for name in {peer,client}-ca.crt; do from_file "$name" "$ROOT/current/ssl/$name"; done
 from_file identity "$ROOT/identity.json"
 from_file certificate "$ROOT/current/ssl/server.crt"
 from_file rebuild "$ROOT/rebuild"
