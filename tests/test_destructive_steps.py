@@ -34,6 +34,7 @@ SCRIPTS = {
     "begin_restore": (PLANNED, "restore_not_prepared"),
     "bootstrap": (PLANNED, "require_no_data"),
     "drop_previous": (PLANNED,),
+    "fence": (PLANNED,),
     "finish_abort": (PLANNED, "previous_data_not_back"),
     "finish_restore": (PLANNED,),
     "prepare_restore": (PLANNED, "other_restore"),

@@ -23,6 +23,7 @@ from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
+from etcd_cluster.components.pki.revocations import revoked_before
 from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import LateValue
@@ -103,7 +104,8 @@ def _chain(
             write_request(str(folder), plane, generation, request)
             raise messages.RefusedRunError(f"{path} {error}.") from None
     elif not (is_in_use and recorded):
-        return UNSIGNED if folder else None
+        # A revocation that has begun cannot wait for the company.
+        return UNSIGNED if folder and generation > revoked_before(state) else None
     elif generation == now.generation:
         for one in PLANES if folder else ():  # the error asks for both
             write_request(str(folder), one, generation, _recorded_request(state, one, generation))
@@ -149,7 +151,8 @@ def _self_signed_text(state: RecordedState, suffix: str) -> str:
 def _is_in_use(state: RecordedState, generation: int) -> bool:
     """Return whether running members trust the CAs of this generation."""
     if state.last.cluster_id or state.last.healthy_since:
-        return generation <= Rotation.model_validate(state.last.authorities).generation
+        completed = Rotation.model_validate(state.last.authorities)
+        return generation <= max(completed.generation, revoked_before(state))
     return state.is_bootstrapped
 
 

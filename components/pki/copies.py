@@ -1,6 +1,6 @@
 """Records which client certificates may still be in use, and warns about outdated copies."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
@@ -13,7 +13,7 @@ from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.observe.certificates import parse_certificates
+from etcd_cluster.observe.certificates import Certificate, parse_certificates
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_copies import (
     COPIES_OUTPUT,
@@ -35,8 +35,11 @@ def record_copies(
 
     def after_run(values: list[Any]) -> dict[str, ExpiryByGeneration]:
         last = with_replaced_ca(state.last, pki.rotation, signer=values[1])
+        last = with_replaced_issuers(last, pki.shared_authorities)
         return in_use_after_run(spec, last, pki.rotation, values[0], behind=behind)
 
+    if pki.shared_authorities:
+        state.outputs["company_certificates"] = list(pki.shared_authorities)
     in_use = pulumi.Output.all(current, pki.issuers.client.signs.certificate).apply(after_run)
     state.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
     return in_use.apply(_first_expiry)
@@ -51,7 +54,20 @@ def with_replaced_ca(last: LastRun, phase: Rotation, *, signer: str | None) -> L
     previous = parse_certificates(last.ca_certificate.encode()) if is_same_ca and signer else []
     if not previous or parse_certificates(str(signer).encode())[0] in previous:
         return last
-    end = min(certificate.expires for certificate in previous)
+    return _ending_with(previous, last)
+
+
+def with_replaced_issuers(last: LastRun, issuers: Sequence[str]) -> LastRun:
+    """Return `last`, in which copies expire with a company CA in their ca.crt that was renewed."""
+    previous = parse_certificates("".join(last.company_certificates).encode())
+    current = parse_certificates("".join(issuers).encode())
+    renewed = {one.subject for one in current if one not in previous}
+    replaced = [one for one in previous if one.subject in renewed and one not in current]
+    return _ending_with(replaced, last) if replaced else last
+
+
+def _ending_with(authorities: Sequence[Certificate], last: LastRun) -> LastRun:
+    end = min(certificate.expires for certificate in authorities)
     copies = {
         client: _as_texts({one: min(end, own) for one, own in _in_use_before(last, client).items()})
         for client in last.client_copies

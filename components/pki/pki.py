@@ -17,7 +17,7 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import wait_for
-from etcd_cluster.components.pki import company, cross_signing, kept_keys
+from etcd_cluster.components.pki import company, cross_signing, kept_keys, revocations
 from etcd_cluster.components.pki.authority import Authority
 from etcd_cluster.components.pki.certificates import (
     Issuer,
@@ -234,6 +234,9 @@ class Pki(Component):
         progress: dict[str, Any] = {}
         if self.rotation.phase != "done" or self.rotation.revoked:
             progress["renewal"] = self.rotation.model_dump(mode="json")
+        recorded = revocations.revoked_before(self._state)
+        if revoked := revocations.with_revocation(recorded, self.rotation):
+            progress[revocations.OUTPUT] = revoked
         if kept:
             progress[kept_keys.OUTPUT] = kept
         self.record(progress)

@@ -20,6 +20,7 @@ from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import company, cross_signing
 from etcd_cluster.components.pki.authority import authority_name
+from etcd_cluster.components.pki.revocations import revoked_before
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.recorded_keys import (
     PKI,
@@ -62,12 +63,13 @@ def _phase_of_run(spec: ClusterSpec, state: RecordedState) -> Rotation:
         authority.generation,
         revoked=authority.revoke_former == "now",
         new_clients=must_check_again(spec, before, state),
-        begun=begun_phase(state),
+        revoked_before=revoked_before(state),
     )
     if isinstance(now, Refusal):
         raise messages.RefusedRunError(now)
     now = copy_with(now, by_company=company.has_signed(spec, state, now))
-    if now.phase == "trust" and folder and not now.by_company:
+    may_wait = now.generation > revoked_before(state)
+    if now.phase == "trust" and folder and not now.by_company and may_wait:
         messages.warn(company.signing_instructions(spec, is_new=False))
         return before
     _print_phase(spec, before, now, is_signer=cross_signing.has_cross_signed(state))

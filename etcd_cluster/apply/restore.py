@@ -20,6 +20,7 @@ from etcd_cluster.plan.restore.steps import (
     BeginAbort,
     BeginRestore,
     CheckRestored,
+    Fence,
     FinishAbort,
     FinishRestore,
     PrepareRestore,
@@ -28,7 +29,7 @@ from etcd_cluster.plan.restore.steps import (
     StartRestored,
     SwitchRestored,
 )
-from etcd_cluster.plan.restore.unfinished import begun_restore, is_committed
+from etcd_cluster.plan.restore.unfinished import begun_restore, is_committed, original_members
 from etcd_cluster.ssh import etcdctl
 from etcd_cluster.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.ssh.script import Script
@@ -41,6 +42,7 @@ from etcd_cluster.state.rebuilds import rebuild_mark
 AbortStep = BeginAbort | ReturnPreviousData | FinishAbort
 RestoreStep = (
     PrepareRestore
+    | Fence
     | BeginRestore
     | ReplaceData
     | SwitchRestored
@@ -60,6 +62,8 @@ async def apply_restore_step(
         case PrepareRestore():
             prepare = partial(_prepare_script, step, desired)
             await run_on_hosts(hosts, names, prepare, desired.limits.whole)
+        case Fence():
+            await run_on_hosts(hosts, names, lambda _: Script("fence"))
         case BeginRestore():
             begin = _firewall_script("begin_restore", desired, closed=True)
             await run_on_hosts(hosts, names, lambda _: begin)
@@ -78,7 +82,7 @@ async def apply_restore_step(
         case FinishRestore():
             await _end_locks(observation, desired, hosts)
             await run_on_hosts(hosts, names, lambda _: Script("commit_restore"))
-            await run_on_hosts(hosts, names, partial(_finish_script, desired))
+            await run_on_hosts(hosts, names, partial(_finish_script, observation, desired))
         case _:
             await _apply_abort_step(step, observation, desired, hosts)
     return None
@@ -121,9 +125,15 @@ def _firewall_script(name: str, desired: Desired, *, closed: bool) -> Script:
     return Script(name, variables)
 
 
-def _finish_script(desired: Desired, name: str) -> Script:
-    firewall = firewall_variables(restore_firewall(desired, closed=False))
-    return Script("finish_restore", {**firewall, "REBUILD": rebuild_mark(desired, name)})
+def _finish_script(observation: Observation, desired: Desired, name: str) -> Script:
+    """Return the script that opens the client port, and records which members were left out."""
+    variables = firewall_variables(restore_firewall(desired, closed=False))
+    identity, record = observation[name].identity, observation[name].restore
+    if identity and record and identity.origin and identity.token == record.token:
+        lost = original_members(record).difference(desired.names).union(identity.origin.lost)
+        origin = copy_with(identity.origin, lost=tuple(sorted(lost)))
+        variables["IDENTITY"] = json.dumps(copy_with(identity, origin=origin).model_dump())
+    return Script("finish_restore", {**variables, "REBUILD": rebuild_mark(desired, name)})
 
 
 def _prepare_script(step: PrepareRestore, desired: Desired, name: str) -> Script:

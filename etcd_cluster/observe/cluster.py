@@ -11,7 +11,7 @@ from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.adoption.stages import may_adopt_from_stack
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.member_list import leaving_urls
+from etcd_cluster.state.member_list import leaving_urls, without_ended_restores
 from etcd_cluster.state.mixups import mixed_up_host, owner_of_addresses, owner_of_key
 from etcd_cluster.state.observed import Observation, ObservedHost, Unreachable
 
@@ -29,7 +29,7 @@ async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) 
     )
     reachable = tuple(host for host in results if isinstance(host, ObservedHost))
     unreachable = tuple(host for host in results if isinstance(host, Unreachable))
-    observation = Observation(hosts=reachable, unreachable=unreachable)
+    observation = without_ended_restores(Observation(hosts=reachable, unreachable=unreachable))
     return copy_with(observation, failed=await _failed_peer_urls(observation, desired, hosts))
 
 

@@ -10,6 +10,7 @@ from typing import get_args
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.observe.certificates import parse_certificates
+from etcd_cluster.observe.cluster import request_seconds
 from etcd_cluster.observe.past import parse_past
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
@@ -18,20 +19,24 @@ from etcd_cluster.state.inspection import HostSetup, Inspection, Probe
 
 
 async def inspect_hosts(
-    names: Sequence[str], desired: Desired, hosts: Hosts, *, whole: bool
+    names: Sequence[str], desired: Desired, hosts: Hosts, *, whole: bool, writer: str = ""
 ) -> dict[str, Inspection]:
     """Inspect the hosts' files, certificates and journals. Failures are reported in `problem`.
 
     The results are keyed by member name. With `whole`, hosts read every byte of their etcd release.
+    The host `writer` also tries a write.
     """
     values = {
         "PORTS": f"{desired.client_port} {desired.peer_port}",
         "METRICS_PORT": str(desired.metrics_port),
+        "SECONDS_EACH": str(request_seconds(desired)),
         "WHOLE": "yes" if whole else "",
     }
 
     async def inspect(name: str) -> Inspection:
-        script = Script("inspect", values | {"ENDPOINT": desired.member(name).loopback_client_url})
+        endpoint = desired.member(name).loopback_client_url
+        own = {"ENDPOINT": endpoint, "WRITE": "yes" if name == writer else ""}
+        script = Script("inspect", values | own)
         try:
             return parse_inspection(await hosts.run(name, script, desired.limits.observe))
         except (UnreachableError, ScriptError) as error:
@@ -66,8 +71,15 @@ def parse_inspection(printed: str) -> Inspection:
         setup=next(map(_parse_setup, values["setup"]), None),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
         resent={peer: int(percent) for peer, percent in map(str.split, values["resent"])},
+        descriptors=next(map(_parse_descriptors, values["descriptors"]), None),
+        write_error="".join(values["write_error"]),
         failed_probes=_parse_failures(values["unchecked"]),
     )
+
+
+def _parse_descriptors(line: str) -> tuple[int, int] | None:
+    used, limit = line.split()
+    return (int(used), int(limit)) if limit.isdigit() else None
 
 
 def _parse_setup(line: str) -> HostSetup:

@@ -15,6 +15,8 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.votes import OPEN, judge_vote
 
+HEARTBEATS = 3  # a member that votes answers at least one of so many
+
 
 async def observe_with_votes(
     desired: Desired, hosts: Hosts, seconds: float | None = None
@@ -58,7 +60,36 @@ async def _ask_about(
         host = copy_with(host, has_open_port=is_open)
         return copy_with(host, vote=judge_vote(host, member, observation, answers, healthy_urls))
 
-    return tuple(await asyncio.gather(*map(with_vote, unread)))
+    judged = await asyncio.gather(*map(with_vote, unread))
+    heard = (
+        await _heard_peer_urls(observation, desired, hosts) if any(map(_is_down, judged)) else ()
+    )
+    # A member that accepts no connection still votes over those that it opens.
+    return tuple(
+        copy_with(host, vote="unknown")
+        if _is_down(host) and desired.member(host.name).peer_url in heard
+        else host
+        for host in judged
+    )
+
+
+def _is_down(host: Unreachable) -> bool:
+    return host.vote == "down"
+
+
+async def _heard_peer_urls(observation: Observation, desired: Desired, hosts: Hosts) -> set[str]:
+    """Return the peer URLs of the members whose raft messages arrive at a member with quorum."""
+    script = Script("heard_peers", {"WAIT": str(HEARTBEATS * desired.preflight.heartbeat / 1000)})
+
+    async def heard_ids(name: str) -> list[str]:
+        try:
+            return (await hosts.run(name, script, desired.limits.observe)).split()
+        except UnreachableError, ScriptError:
+            return []
+
+    asked = (heard_ids(host.name) for host in observation.hosts_with_quorum)
+    ids = set().union(*await asyncio.gather(*asked))
+    return {entry.peer_url for entry in observation.member_list if entry.id in ids}
 
 
 async def _try_peer_ports(

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 from etcd_cluster.etcd.firewall import ClusterFiles, Networks, cluster_files
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.plan.questions import names_of
-from etcd_cluster.plan.steps import Bootstrap, Plan, Refusal, UpdateFirewall
+from etcd_cluster.plan.steps import Bootstrap, CorrectPeerUrl, Plan, Refusal, UpdateFirewall
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_list import leaving_urls
 from etcd_cluster.state.observed import Observation
@@ -51,6 +51,8 @@ def with_firewall_step(
         return plan
     if plan and isinstance(plan[0], Bootstrap):
         return plan  # a bootstrap updates the firewalls itself
+    if plan and isinstance(plan[0], CorrectPeerUrl):
+        return plan  # the wrong URL must not get into the rules
     if observation.has_member_files and not observation.has_quorum:
         return plan  # the member list is not known, and a stricter firewall could block a member
     digest = desired_firewall(observation, desired).digest

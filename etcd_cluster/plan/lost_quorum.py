@@ -2,7 +2,15 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.actions import UP, UP_WITHOUT_PREVIEW, ByHand, Command, Mount, ReplaceHosts
+from etcd_cluster.advice.actions import (
+    UP,
+    UP_WITHOUT_PREVIEW,
+    ByHand,
+    Command,
+    Mount,
+    ReplaceHosts,
+    SwitchOff,
+)
 from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.questions import (
@@ -13,6 +21,7 @@ from etcd_cluster.plan.questions import (
     quorum_of,
     read_only_members,
     repairable_voters,
+    unwritable_members,
     voting_entries,
 )
 from etcd_cluster.plan.refusals import RECOVERY_PAGE, comma_list
@@ -172,7 +181,10 @@ def _restore_previous_cluster(observation: Observation, desired: Desired) -> Fix
 def _restore_actions(observation: Observation, desired: Desired, source: str) -> list[Action]:
     """Return the actions that prepare the hosts, followed by `restore --from SOURCE`."""
     arguments = ("restore", "--from", source, *_lost_option(observation))
-    return [*_prepare_hosts(observation), Command(arguments=arguments, stack=desired.stack)]
+    unfenced = {*unwritable_members(observation)} & {*read_only_members(observation)}
+    switch_off = [SwitchOff(members=tuple(sorted(unfenced)))] if unfenced else []
+    restore = Command(arguments=arguments, stack=desired.stack)
+    return [*switch_off, *_prepare_hosts(observation), restore]
 
 
 def _majority_text(desired: Desired) -> str:

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.etcd import paths
 from etcd_cluster.state.causes import damage_cause, read_only_cause
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.health import health_issues, is_outdated
@@ -52,6 +53,11 @@ def members_with_data(observation: Observation) -> tuple[str, ...]:
 def read_only_members(observation: Observation) -> tuple[str, ...]:
     """Return the names of the members that are down on a read-only file system."""
     return names_of(host for host in observation.hosts if read_only_cause(host))
+
+
+def unwritable_members(observation: Observation) -> tuple[str, ...]:
+    """Return the members on whose hosts no file of this program can change. etcd may still run."""
+    return names_of(host for host in observation.hosts if host.read_only == str(paths.ROOT))
 
 
 def members_in_firewalls(observation: Observation) -> set[str]:

@@ -192,6 +192,12 @@ class RenewCertificates(Step):
         return f"renew the certificates of {', '.join(self.members)}{restart}"
 
 
+class CorrectPeerUrl(Step):
+    """Gives a member its recorded peer URL again in the member list. Restarts nothing."""
+
+    template = "correct the peer URL of {names} in the member list"
+
+
 class RemoveMember(Interruption):
     """Removes a member from the cluster.
 

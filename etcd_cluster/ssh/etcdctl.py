@@ -55,6 +55,14 @@ async def add_learner(through: str, endpoint: str, member: Member, hosts: Hosts)
     await _run_with_retries(through, script, hosts, PATIENCE)
 
 
+async def update_member(
+    through: str, endpoint: str, member_id: str, member: Member, hosts: Hosts
+) -> None:
+    """Give the entry `member_id` the peer URL of `member`, with etcdctl on the host `through`."""
+    script = _script(endpoint, f"member update {member_id} --peer-urls={member.peer_url}")
+    await hosts.run(through, script)
+
+
 async def promote_learner(
     through: str, endpoint: str, member_id: str, hosts: Hosts, seconds: float
 ) -> None:

@@ -119,9 +119,14 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
     is_down = host.unit.has_crashed or not host.unit.is_started
     if host.status or not host.read_only or not is_down:
         return None
+    return writable_cause(host, "etcd cannot start")
+
+
+def writable_cause(host: ObservedHost, effect: str = "its files cannot change") -> Cause:
+    """Return the cause, with its fix, for a host that has a read-only file system."""
     place = host.read_only
     text = f"repair the file system of {place}, and mount it for writing"
-    problem = f"etcd cannot start, because the file system of {place} is read-only"
+    problem = f"{effect}, because the file system of {place} is read-only"
     mount = by_hand_on(host.name, "mount_for_writing", text)
     return _cause_with_fix(problem, mount, note=KERNEL_LOG)
 

@@ -92,6 +92,15 @@ class FileSet(Record):
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
+def with_certificates(own: FileSet, wanted: FileSet) -> FileSet:
+    """Return the release and settings of `own` with the certificates and CAs of `wanted`."""
+    if own.credentials == wanted.credentials:
+        return own
+    mixed = copy_with(own, credentials=wanted.credentials)
+    # Its real restart digest is unknown. With this one, any other file set needs a restart.
+    return wanted if mixed.id == wanted.id else copy_with(mixed, restart=mixed.id)
+
+
 UNDECIDED = FileSet(release="", settings="", credentials="", restart="")
 
 

@@ -37,6 +37,7 @@ Notice = Literal[
     "space",
     "process_ends",
     "slow_disk",
+    "descriptors",
     "elections",
     "lost_packets",
 ]

@@ -77,5 +77,7 @@ class Inspection(Record):
     setup: HostSetup | None = Field(default=None, exclude=True)  # it depends on a password
     past: RecentPast = RecentPast()
     resent: Mapping[str, int] = Field(default={})  # percent of the packets, by a peer's address
+    descriptors: tuple[int, int] | None = None  # how many etcd has open, and its limit
+    write_error: str = ""  # etcd's answer, if this host has tried a write and that has failed
     problem: str = ""  # why the whole inspection failed
     failed_probes: Mapping[Probe, str] = Field(default={})  # why single probes failed

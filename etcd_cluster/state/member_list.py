@@ -166,6 +166,23 @@ def unrestored_hosts(observation: Observation) -> list[str]:
     ]
 
 
+def without_ended_restores(observation: Observation) -> Observation:
+    """Return the observation without the restore records that failed disks keep showing.
+
+    The others have finished that restore, and recorded such a host as lost. If its disk works
+    again, the record counts again, so that the host can finish its part.
+    """
+    ended = {
+        (host.token, name)
+        for host in observation.hosts
+        if host.origin and not host.restore
+        for name in host.origin.lost
+    }
+    broken = [host for host in observation.hosts if host.read_only or host.unmounted]
+    left_out = [host for host in broken if (host.restore_token, host.name) in ended]
+    return observation.with_hosts(*(copy_with(host, restore=None) for host in left_out))
+
+
 def without_unreachable(observation: Observation, desired: Desired) -> Desired:
     """Return the desired state without the members whose hosts are unreachable."""
     if not observation.unreachable:

@@ -182,7 +182,7 @@ class ObservedHost(Record):
     # The members that must restart, because they may serve a watch of a client that lost access.
     restarts_due: tuple[str, ...] = Field(default=(), exclude_if=not_)
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
-    # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.
+    # A directory that etcd or its start needs, and that is read-only. /opt/etcd, if both are.
     read_only: str = Field(default="", exclude=True)
     noexec: str = Field(default="", exclude=True)  # the mount point of its release, if so mounted
     reset_directory: str = ""  # a directory with the data that `kubeadm reset` empties
@@ -253,6 +253,16 @@ class ObservedHost(Record):
     def admission(self) -> str:
         """An alias of `files`, kept because version 0.1.0 printed this key."""
         return self.files
+
+    @property
+    def file_set(self) -> FileSet:
+        """The parts of the current file set."""
+        return FileSet(
+            release=self.release or "",
+            settings=self.settings,
+            credentials=self.credentials,
+            restart=self.current_restart,
+        )
 
     @property
     def has_member_files(self) -> bool:

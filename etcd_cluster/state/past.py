@@ -23,15 +23,17 @@ SLOW_SECONDS = 5
 # The same thresholds as in the EtcdLeaderChanges alert.
 ELECTION_MINUTES = 15
 MANY_ELECTIONS = 4
+MANY_DESCRIPTORS = 0.8  # of the limit
 
 
 def past_findings(observation: Observation) -> Iterator[ClusterFinding]:
-    """Yield findings for recent crashes, slow disks and frequent elections."""
+    """Yield findings for recent crashes, slow disks, leaked connections and frequent elections."""
     hosts = [host for host in observation.hosts if host.name in observation.inspections]
     for host in hosts:
         causes: dict[Notice, Cause | None] = {
             "process_ends": _ends_cause(host, observation),
             "slow_disk": slow_disk_cause(host, observation),
+            "descriptors": _descriptors_cause(host, observation),
         }
         for kind, cause in causes.items():
             if cause:
@@ -102,6 +104,18 @@ def slow_disk_cause(host: ObservedHost, observation: Observation) -> Cause | Non
         host.name, "repair_disk", "take other load off the disk, or replace the disk"
     )
     return Cause(message=message, fix=(fix_option(repair, note=KERNEL_LOG),))
+
+
+def _descriptors_cause(host: ObservedHost, observation: Observation) -> Cause | None:
+    used, limit = observation.inspections[host.name].descriptors or (0, 1)
+    if used < MANY_DESCRIPTORS * limit:
+        return None
+    message = f"etcd uses {used} of its {limit} file descriptors, and exits if none is left"
+    text = with_commands(
+        "restart the client that has too many connections. To list them, run as root on the host",
+        "ss -tnp | grep etcd",
+    )
+    return Cause(message=message, fix=(fix_option(by_hand_on(host.name, "find_leak", text)),))
 
 
 def _election_findings(

@@ -148,6 +148,7 @@ class LastRun:
     name: str = ""
     cluster_id: str = ""  # before 0.3.0, a user's own program may not have exported it
     ca_certificate: str = ""
+    company_certificates: Sequence[str] = ()  # which clients have in their ca.crt too
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
     has_last_backup: bool = False  # a destroy starts with a backup. Recorded since 0.9.0

@@ -30,7 +30,7 @@ class Origin(Record):
     # The IDs of the clusters before it: a stack that knows one of them accepts this one.
     former: tuple[str, ...]
     sha256: str  # of the snapshot
-    # Members that --lost named. The user was asked to remove their addresses from the API servers.
+    # Members that the restore has left out. The user was asked to remove them from the clients.
     lost: tuple[str, ...] = Field(default=(), exclude_if=lambda names: not names)
 
 

@@ -55,7 +55,7 @@ class World(Minors):
             return "".join(f"{self._port_answer(to)} {etcd(to).address}\n" for to in self.machines)
         if script.name == "watch_sources":
             return self.translated_source
-        if script.name == "inspect":
+        if script.name in {"inspect", "heard_peers"}:
             return ""
         if script.name in {"observe", "health", "received"}:
             self.live(name)

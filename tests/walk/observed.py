@@ -54,7 +54,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "peers": machine.files,
         "data": "there" if (has_data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
-        "read_only": "/opt/etcd" if machine.read_only and not (machine.opened or machine.frozen) else "",
+        "read_only": machine.read_only and ("/opt/etcd/data" if machine.has_data_disk else "/opt/etcd"),
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB} 1000000 900000",
         "snapshot_room": str(50 * GIB),
         "boot": f"{name}{machine.boots or ''}",

@@ -27,6 +27,7 @@ READING = {
     *adoption.READING,
     "observe",
     "health",
+    "heard_peers",
     "inventory",
     "preflight",
     "first_boot",
@@ -98,7 +99,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         method = getattr(self, f"_{self.script.name}", None)
         if method is None:
             raise NotImplementedError(f"tests/walk/scripts.py has no method for {self.script.name}.sh")
-        self.require(not self.machine.read_only or self.script.name in READING | WITHOUT_FILES, NOT_WRITABLE, 1)
+        is_possible = self.script.name in READING | WITHOUT_FILES
+        is_possible |= self.script.name == "fence" and self.machine.has_data_disk
+        self.require(not self.machine.read_only or is_possible, NOT_WRITABLE, 1)
         try:
             return method() or ""
         finally:
@@ -187,6 +190,10 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _try_peer_ports(self) -> str:
         answers = {one: answer_of_port(self.world, self.name, one) for one in self["ADDRESSES"].split()}
         return "".join(f"{answer} {one}\n" for one, answer in answers.items())
+
+    def _heard_peers(self) -> str:
+        cluster = self.world.cluster_of(self.name)
+        return "\n".join(f"{cluster.entries[name].member:x}" for name in cluster.joined if name != self.name)
 
     def _last_good(self) -> str:
         if self.machine.last_good is None:
@@ -335,6 +342,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
                 rest = {*cluster.voters} - {names[member]}
                 self.require(2 * len(rest & {*cluster.joined}) > len(rest), "etcdserver: unhealthy cluster", 1)
                 del cluster.entries[names[member]]
+            case ["member", "update", member, url]:
+                [cluster.entries[names[member]].address] = addresses_in(url).values()
             case ["member", "promote", member]:
                 asks_leader = cluster.leader == self.name or cluster.leader in addresses_in(self["ENDPOINT"])
                 self.require(asks_leader or not self.machine.data.users.is_enabled, "context deadline exceeded", 1)
@@ -415,6 +424,10 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if not self.machine.restore.begun:
             self.machine.restore = Restore()
 
+    def _fence(self) -> None:
+        self.halt()
+        self.machine.current = None
+
     def _begin_restore(self) -> None:
         restore = self.machine.restore
         self.check(restore.prepared or restore.begun, "restore_not_prepared", CHANGED)
@@ -447,6 +460,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _finish_restore(self) -> None:
         self.machine.rebuild, self.machine.restarts_due = self["REBUILD"], ""
+        self.machine.identity = self["IDENTITY"] or self.machine.identity
         self.write_firewall()
         self.machine.archived += (self.machine.restore.previous,) if self.machine.restore.previous else ()
         self.machine.restore = Restore()

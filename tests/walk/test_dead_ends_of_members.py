@@ -213,3 +213,12 @@ def test_the_advice_leads_out_if_the_only_configured_member_runs_without_its_dat
     for name in ("m2", "m3"):
         world.machines[name].power = power
     assert_leads_out(world)
+
+
+def test_a_peer_url_that_was_mistyped_in_etcd_is_corrected_there() -> None:
+    world = cluster()
+    entry = world.cluster_of("m3").entries["m3"]
+    address, entry.address = entry.address, "192.0.2.93"
+    assert "192.0.2.93" not in str(command(world, "status", "--json").fix)
+    assert (command(world, *UP).code, entry.address) == (0, address)
+    assert not [name for name in world.serving if "192.0.2.93" in world.machines[name].files]

@@ -81,6 +81,7 @@ class Machine:
     # Or one of LOGIN_FAULTS. It can change during a command, which is then not the cause of the difference.
     login: str = field(default="", compare=False)
     read_only: str = field(default="", compare=False)  # or READ_ONLY, or READ_ONLY_ROOT
+    has_data_disk: bool = False  # READ_ONLY then leaves the other files writable
     is_beyond_repair: bool = False  # its disk has failed, so that these two faults stay
     disk: str = "mounted"  # or "unmounted"; "detached": it cannot be mounted before it is attached; "lost"
     full: bool = False

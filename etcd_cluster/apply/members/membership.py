@@ -13,6 +13,7 @@ from etcd_cluster.observe.wait import wait_healthy
 from etcd_cluster.plan.steps import (
     AddLearner,
     ArchiveData,
+    CorrectPeerUrl,
     PromoteLearner,
     RecordNewMember,
     RemoveMember,
@@ -47,6 +48,13 @@ async def apply_membership_step(
             through = _best_voter(observation, desired, besides=leaving)
             await remove_member(
                 _entry_at(observation, step.peer_url), through, observation, desired, hosts
+            )
+        case CorrectPeerUrl():
+            through = _best_voter(observation, desired, besides="")
+            endpoint = desired.member(through.name).loopback_client_url
+            member_id = observation.identities[name].member_id
+            await etcdctl.update_member(
+                through.name, endpoint, member_id, desired.member(name), hosts
             )
         case ArchiveData():
             await hosts.run(name, Script("archive_data"))

@@ -96,7 +96,7 @@ def _issues_after_switch(
 def _issues_without_quorum(
     name: str, needed: int, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """Return () if the member runs, and either answers or waits for more of the `needed` members."""
+    """Return () if the member answers, or runs and waits for more of the `needed` members."""
     running = {host.name for host in observation.hosts if host.identity and not is_down(host)}
     has_joined = observation.has_quorum and name in observation.statuses
     if has_joined or (name in running and len(running) < needed):

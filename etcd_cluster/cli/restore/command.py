@@ -33,6 +33,7 @@ from etcd_cluster.workflows.restore.finish import (
     begin_restore,
     refuse_other_participants,
 )
+from etcd_cluster.workflows.restore.lost_hosts import fence_lost_hosts
 from etcd_cluster.workflows.restore.patroni import check_patroni
 from etcd_cluster.workflows.restore.prepare import (
     abandon_restore,
@@ -80,10 +81,12 @@ async def _check_and_begin(
     prepared: PreparedRestore, roster: Desired, hosts: Hosts
 ) -> RestoreOutcome:
     try:
-        await refuse_other_participants(prepared, roster, hosts)
+        observation = await refuse_other_participants(prepared, roster, hosts)
     except RefusalError:
         await abandon_restore(prepared.desired, hosts)
         raise
+    proposal = prepared.proposal
+    await fence_lost_hosts(proposal.lost, proposal.snapshot.token, observation, roster, hosts)
     return await begin_restore(prepared, hosts)
 
 

@@ -22,6 +22,7 @@ SWITCHES = {
     "--skip-patroni-check": (
         "continue even if Patroni may be running; it can then promote a replica that lacks rows"
     ),
+    "--finish": "finish an unfinished restore, and never start a new one",
     "--abort": "abort an unfinished restore, and return to the previous data",
 }
 
@@ -53,8 +54,8 @@ class RestoreOptions(RestoreRequest, CommandOptions):
 
     @property
     def has_consent(self) -> bool:
-        """True with --yes, and with --abort, which loses no data."""
-        return self.yes or self.abort
+        """True with --yes, and with --abort or --finish, which start no restore."""
+        return self.yes or self.abort or self.finish
 
     @property
     def conflict(self) -> str:
@@ -63,6 +64,11 @@ class RestoreOptions(RestoreRequest, CommandOptions):
             return (
                 "--abort restores nothing: "
                 "remove --from, --again, --disable-auth, --as-configured and --no-checksum"
+            )
+        if self.finish and (self.chooses_snapshot or self.abort):
+            return (
+                "--finish only continues the unfinished restore: "
+                "remove --abort, --from, --again, --disable-auth and --no-checksum"
             )
         return ""
 

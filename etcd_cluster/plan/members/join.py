@@ -14,6 +14,7 @@ from etcd_cluster.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.plan.steps import (
     AddLearner,
     ArchiveData,
+    CorrectPeerUrl,
     Plan,
     PromoteLearner,
     RecordNewMember,
@@ -31,6 +32,7 @@ from etcd_cluster.state.member_list import (
     find_entry,
     has_lost_data,
     has_started_to_join,
+    initial_members,
     is_entry_of,
     leaving_urls,
     listed_entry,
@@ -74,7 +76,7 @@ def plan_join(
     ):
         return ()
     return (
-        refuse_moved(observation, desired)
+        plan_moved(observation, desired)
         or refuse_renamed(observation, desired)
         or refuse_replacing_only_voter(observation, desired, name)
         or _refuse_without_peers(observation, desired, name)
@@ -115,17 +117,27 @@ def _is_initial_member(host: ObservedHost) -> bool:
     return host.data and host.identity is None and is_from_bootstrap
 
 
-def refuse_moved(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if a member's peer URL differs between etcd and the configuration.
+def plan_moved(observation: Observation, desired: Desired) -> Plan | Refusal:
+    """Plan the repair, or refuse, if a member's peer URL differs between etcd and `desired`.
 
-    Otherwise, the member would be treated as new, and would lose data that the cluster needs.
+    Otherwise, the member would be treated as new, and would lose data that the cluster needs. Its
+    host has recorded the URL at which it listens, which shows the side that was changed.
     """
     listed_urls = other_peer_urls(observation, desired)
+    edited = {}
     for name, url in listed_urls.items():
         original = find_entry(observation.member_list, url)
         if original and original.name != name and original.name in desired.names:
             return refusals.copy_of_member(name, original.name)
-    return refusals.moved_members(listed_urls, desired) if listed_urls else None
+        initial = observation[name].initial
+        recorded = {one: own for own, one in initial_members(initial).items()} if initial else {}
+        if recorded.get(name) != desired.member(name).peer_url:
+            edited[name] = recorded.get(name, url)
+    if edited:
+        return refusals.moved_members(edited, desired)
+    return tuple(
+        CorrectPeerUrl(members=(name,), reason=f"it is {url}") for name, url in listed_urls.items()
+    )
 
 
 def refuse_renamed(observation: Observation, desired: Desired) -> Refusal | None:

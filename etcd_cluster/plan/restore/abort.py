@@ -16,6 +16,7 @@ from etcd_cluster.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
     original_members,
+    refuse_without_restore,
     restore_command,
     restore_participants,
     undo_state,
@@ -23,7 +24,6 @@ from etcd_cluster.plan.restore.unfinished import (
 from etcd_cluster.plan.steps import Plan, Refusal, Step
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation, ObservedHost
-from etcd_cluster.state.unreachable import bring_back_option
 
 
 def abort_participants(
@@ -32,7 +32,7 @@ def abort_participants(
     """Return `desired` limited to the restore's members that are not `lost`, or a refusal."""
     begun = begun_restore(observation)
     if begun is None:
-        return _refuse_without_restore(observation, desired)
+        return refuse_without_restore(observation, desired, "abort")
     original = original_members(begun)
     usable = restore_participants(observation, begun.token)
     if wrong_lost := refuse_wrong_lost(
@@ -52,7 +52,7 @@ def plan_abort(observation: Observation, desired: Desired) -> Plan | Refusal:
     if obstacle := abort_obstacle(observation):
         return refusal(
             f"the restore of {desired.cluster} cannot be aborted: {obstacle}.",
-            fix_option(restore_command(desired), note="This finishes the restore."),
+            fix_option(restore_command(desired, "--finish"), note="This finishes the restore."),
         )
     begun = restoring_members(observation)
     if not begun:
@@ -70,13 +70,3 @@ def plan_abort(observation: Observation, desired: Desired) -> Plan | Refusal:
 
 def _is_stopped_for_abort(host: ObservedHost) -> bool:
     return undo_state(host) == "begun" and not host.unit.is_started
-
-
-def _refuse_without_restore(observation: Observation, desired: Desired) -> Refusal:
-    problem = f"{desired.cluster} has no unfinished restore, so there is nothing to abort."
-    if not observation.unreachable:
-        return refusal(problem)
-    return refusal(
-        f"{problem} These hosts are unreachable: {observation.unreachable_text}.",
-        bring_back_option(observation, desired),
-    )

@@ -12,7 +12,13 @@ from etcd_cluster.etcd.members import Member
 from etcd_cluster.etcd.versions import minor_version, version_numbers
 from etcd_cluster.plan.questions import names_of
 from etcd_cluster.state.accounts import tools_user
-from etcd_cluster.state.desired import Desired, DesiredMember, DesiredUser, FileSet
+from etcd_cluster.state.desired import (
+    Desired,
+    DesiredMember,
+    DesiredUser,
+    FileSet,
+    with_certificates,
+)
 from etcd_cluster.state.health import is_outdated
 from etcd_cluster.state.last_change import is_crash_reverted
 from etcd_cluster.state.observed import Observation, ObservedHost
@@ -29,7 +35,7 @@ def with_healthy_file_sets(
 
     A file set is a member's etcd release, settings and certificates. A member keeps its desired
     file set if it already serves with it, if that reverts a crash, or if the last healthy one
-    cannot work after the restore.
+    cannot work after the restore. In a revocation, it gets the desired certificates in any case.
     """
     is_reverted = is_crash_reverted(observation, desired)
     members = []
@@ -42,7 +48,10 @@ def with_healthy_file_sets(
             and not _is_serving_desired(host, target)
             and not (host.current == host.last_good and is_reverted)
         ):
-            members.append(copy_with(target, file_set=previous.file_set))
+            file_set = previous.file_set
+            if desired.revokes_clients:  # the previous certificates can trust a stolen key
+                file_set = with_certificates(file_set, target.file_set)
+            members.append(copy_with(target, file_set=file_set))
         else:
             members.append(target)
     restored = copy_with(desired, members=tuple(members))

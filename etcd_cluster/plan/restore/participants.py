@@ -21,6 +21,7 @@ from etcd_cluster.plan.lost_quorum import install_before_restore, restore_option
 from etcd_cluster.plan.questions import (
     members_in_firewalls,
     members_with_data,
+    names_of,
     quorum_of,
     read_only_members,
     restoring_members,
@@ -28,6 +29,7 @@ from etcd_cluster.plan.questions import (
     with_only,
 )
 from etcd_cluster.plan.refusals import RESTORE, after_repair, comma_list, mixed_up_hosts, refusal
+from etcd_cluster.plan.restore.lost_hosts import refuse_unfenced
 from etcd_cluster.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
@@ -39,7 +41,7 @@ from etcd_cluster.plan.restore.unfinished import (
     restore_participants,
 )
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.causes import read_only_cause
+from etcd_cluster.state.causes import writable_cause
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down, issue_of
 from etcd_cluster.state.member_list import without_members
@@ -58,11 +60,15 @@ def participants(
 
     `lost` contains the names given with --lost.
     """
-    if aborting := refuse_during_abort(observation, desired):
+    usable = without_broken_hosts(observation, lost)
+    if aborting := refuse_during_abort(usable, desired):
         return aborting
-    if begun := begun_restore(observation):
-        return _participants_of_begun(observation, desired, lost, begun)
-    return _participants_of_new(observation, desired, lost)
+    if begun := begun_restore(usable):
+        return _participants_of_begun(usable, desired, lost, begun)
+    taking_part = _participants_of_new(usable, desired, lost)
+    if isinstance(taking_part, Refusal):
+        return taking_part
+    return refuse_unfenced(observation, desired, lost) or taking_part
 
 
 def _participants_of_new(
@@ -165,13 +171,18 @@ def without_broken_hosts(observation: Observation, lost: Collection[str]) -> Obs
 
 def _refuse_read_only(observation: Observation, lost: Collection[str]) -> Refusal | None:
     """Return a refusal if a host cannot take part, because its file system is read-only."""
-    names = read_only_members(observation)
-    if not names:
+    hosts = [host for host in observation.hosts if host.read_only]
+    if not hosts:
         return None
+    names = names_of(hosts)
+    issues = [issue_of(host, writable_cause(host)) for host in hosts]
+    # A host whose etcd runs is not lost.
+    running = tuple(name for name in names if name not in read_only_members(observation))
+    switch_off = [SwitchOff(members=running)] if running else []
     return after_repair(
         f"a restore cannot write to the disk of {comma_list(names)}.",
-        [issue_of(host, cause) for host in observation.hosts if (cause := read_only_cause(host))],
-        fix_option(_again_with_lost(names, lost), when="the disk cannot be repaired"),
+        issues,
+        fix_option(*switch_off, _again_with_lost(names, lost), when="the disk cannot be repaired"),
     )
 
 

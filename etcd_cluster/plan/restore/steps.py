@@ -25,6 +25,12 @@ class PrepareRestore(Step):
     snapshot: Snapshot
 
 
+class Fence(Step):
+    """Stops members that the restore leaves out, and keeps them from starting again."""
+
+    template = "keep etcd on {names} from starting again"
+
+
 class BeginRestore(Step):
     """Records on each host that a restore has begun, closes the client port, and stops etcd."""
 

@@ -6,12 +6,13 @@ from etcd_cluster.advice.actions import Command, SwitchOff
 from etcd_cluster.advice.fixes import Action, Fix, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.lost_quorum import read_only_options
-from etcd_cluster.plan.questions import names_of, quorum_of, read_only_members, restoring_members
+from etcd_cluster.plan.questions import names_of, quorum_of, restoring_members
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.restores import RestoreRecord, Undo
+from etcd_cluster.state.unreachable import bring_back_option
 
 
 def refuse_during_restore(observation: Observation, desired: Desired) -> Refusal | None:
@@ -25,6 +26,19 @@ def refuse_during_restore(observation: Observation, desired: Desired) -> Refusal
         f"the restore of {desired.cluster} is not finished on {comma_list(begun)}, "
         "so nothing else is changed.",
         *options_to_end_restore(observation, desired),
+    )
+
+
+def refuse_without_restore(observation: Observation, desired: Desired, verb: str) -> Refusal:
+    """Return the refusal to abort or to finish a restore, as `verb` says, if none is unfinished."""
+    problem = f"{desired.cluster} has no unfinished restore, so there is nothing to {verb}."
+    status = fix_option(Command(arguments=("status",), stack=desired.stack))
+    if not observation.unreachable:
+        return refusal(problem, status)
+    return refusal(
+        f"{problem} These hosts are unreachable: {observation.unreachable_text}.",
+        copy_with(bring_back_option(observation, desired), when="the restore has begun there"),
+        status,
     )
 
 
@@ -42,8 +56,8 @@ def refuse_during_abort(observation: Observation, desired: Desired) -> Refusal |
 
 def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that finish or, if possible, abort an unfinished restore."""
-    finish = _after_mounts(observation, desired)
-    without_broken = _without_broken(observation, desired)
+    finish = _after_mounts(observation, desired, "--finish")
+    without_broken = _without_broken(observation, desired, "--finish")
     if abort_obstacle(observation):
         return (fix_option(*finish, note="This finishes it."), *without_broken)
     when = "you want to abort it and get the previous data back"
@@ -63,7 +77,7 @@ def _after_mounts(observation: Observation, desired: Desired, *options: str) -> 
 
 def _without_broken(observation: Observation, desired: Desired, *options: str) -> Fix:
     """Return the option to run `restore` without the hosts whose disks are read-only, if any."""
-    if not (broken := read_only_members(observation)):
+    if not (broken := names_of(host for host in observation.hosts if host.read_only)):
         return ()
     switch_off = SwitchOff(members=broken)  # while they answer, they show this restore
     restore = restore_command(desired, *options, "--lost", ",".join(broken))

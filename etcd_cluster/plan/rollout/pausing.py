@@ -16,7 +16,7 @@ from etcd_cluster.plan.rollout.down_members import members_for_quorum
 from etcd_cluster.plan.rollout.rollout import restart_order
 from etcd_cluster.plan.steps import Pause, Plan, Refusal, Roll, StartLearner, Step, SwitchFileSet
 from etcd_cluster.state.alarms import ended_alarms
-from etcd_cluster.state.desired import Desired, DesiredMember, FileSet
+from etcd_cluster.state.desired import Desired, DesiredMember, FileSet, with_certificates
 from etcd_cluster.state.observed import Observation, ObservedHost
 
 WITHOUT_PAUSE = fix_option(
@@ -77,19 +77,10 @@ def _own_files(host: ObservedHost, target: DesiredMember, desired: Desired) -> F
 
     Other trust bundles need a restart. They wait, unless they revoke keys or end an outage.
     """
-    wanted = target.file_set
-    own = FileSet(
-        release=host.release or "",
-        settings=host.settings,
-        credentials=wanted.credentials,
-        restart=host.current_restart,
-    )
+    own = host.file_set
     if host.trust == target.trust:
-        return own
-    if not (_is_revoking(desired) or host.expired):
-        return copy_with(own, credentials=host.credentials)
-    # The real digest is unknown. With this one, any other file set needs a restart.
-    return wanted if own.id == wanted.id else copy_with(own, restart=own.id)
+        return copy_with(own, credentials=target.file_set.credentials)
+    return with_certificates(own, target.file_set) if _is_revoking(desired) or host.expired else own
 
 
 def with_pause(

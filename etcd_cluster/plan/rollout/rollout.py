@@ -6,7 +6,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.alarms import plan_disarm, refuse_alarms, refuse_small_quota
 from etcd_cluster.plan.lost_quorum import restore_options
-from etcd_cluster.plan.members.join import JoinRule, refuse_moved, refuse_renamed
+from etcd_cluster.plan.members.join import JoinRule, plan_moved, refuse_renamed
 from etcd_cluster.plan.members.membership import plan_membership, refuse_minority
 from etcd_cluster.plan.members.rebuild import plan_rebuilds, refuse_rebuild_of_only_member
 from etcd_cluster.plan.members.room import refuse_full_disks
@@ -73,16 +73,16 @@ def plan_rollout(observation: Observation, desired: Desired, rule: JoinRule) -> 
 
 
 def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
-    refusal = (
+    first = (
         refuse_wrong_identity(observation, desired)
         or refuse_renamed(observation, desired)
-        or refuse_moved(observation, desired)
+        or plan_moved(observation, desired)
         or refuse_release(observation, desired)
         or refuse_rebuild_of_only_member(observation, desired)
         or refuse_small_quota(observation, desired)
     )
-    if refusal:
-        return refusal
+    if first:
+        return first
 
     if restart := plan_frozen_restart(observation, desired):
         return (*restart, *_plan_file_sets(observation, desired))

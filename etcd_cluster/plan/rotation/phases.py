@@ -27,21 +27,20 @@ def next_phase(
     *,
     revoked: bool,
     new_clients: bool = False,
-    begun: Rotation | None = None,
+    revoked_before: int = 0,
 ) -> Rotation | Refusal:
     """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
 
     `generation` is the configured CA generation. `revoked` skips the `check` phase, which tests
     whether clients still need the previous CA. `new_clients` repeats that phase, because clients
-    may have connected that the last test did not accept. `begun` is the phase that the latest run
-    started, even if that run failed or paused.
+    may have connected that the last test did not accept. A run, even a failed one, has begun
+    to revoke the generations before `revoked_before`.
 
     CRITICAL: a revocation that has begun must finish, or members would trust a stolen key again.
     """
-    if begun and begun.revoked:
-        if generation < begun.generation:
-            return _refuse_return_to_revoked(begun.generation, generation)
-        revoked = revoked or generation == begun.generation
+    if generation < revoked_before:
+        return _refuse_return_to_revoked(revoked_before, generation)
+    revoked = revoked or generation == revoked_before
     if last.phase == "done" and generation == last.generation + 1:
         return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
     if last.phase == "trust" and generation == last.generation - 1:
@@ -105,20 +104,29 @@ def refuse_idle_revocation(phases: RotationPhases, generation: int) -> Refusal |
     else:
         cause, edit = f"generation {generation} stays in use", generation_action(generation + 1)
     problem = (
-        f"{key_path(REVOKE_FORMER.key)} revokes nothing, because {cause}. "
-        "All private keys keep working."
+        f"{key_path(REVOKE_FORMER.key)} revokes nothing, because {cause}. {_working_keys(now)}."
     )
     revoke = fix_option(edit, UP, when="a private key was stolen")
     return Refusal(problem=problem, fix=(revoke, unwanted))
 
 
+def _working_keys(now: Rotation) -> str:
+    if now.adopted:
+        return "All private keys keep working"
+    generations = " and ".join(map(str, now.trust("client").trusted))
+    earlier = ", and earlier ones are refused" if now.generations[0] > 1 else ""
+    return f"All private keys of generation {generations} keep working{earlier}"
+
+
 def _refuse_return_to_revoked(current: int, wanted: int) -> Refusal:
     problem = (
         f"{key_path(GENERATION_KEY)}: {wanted} is not possible, "
-        "because a run has begun to revoke the "
+        "because a run has revoked, or begun to revoke, the "
         f"certificates of generation {current - 1}. Members would accept a stolen key again."
     )
-    note = "This finishes the revocation, and updates the hosts of all clients."
+    note = (
+        "If the revocation is not finished, this finishes it, and updates the hosts of all clients."
+    )
     return Refusal(problem=problem, fix=(fix_option(generation_action(current), UP, note=note),))
 
 

@@ -54,14 +54,15 @@ class PreparedRestore:
 
 async def refuse_other_participants(
     prepared: PreparedRestore, roster: Desired, hosts: Hosts
-) -> None:
-    """Raise RefusalError if the members or the lost hosts have changed since the preparation.
+) -> Observation:
+    """Return a new observation. Raise RefusalError if members or lost hosts have changed.
 
     `roster` has all members, also the lost ones. One may have come back during the question.
     """
     lost = prepared.proposal.lost
-    observation = without_broken_hosts(await observe_with_votes(roster, hosts), lost)
-    taking_part = participants(observation, roster, lost)
+    complete = await observe_with_votes(roster, hosts)
+    observation = without_broken_hosts(complete, lost)
+    taking_part = participants(complete, roster, lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
     has_same_members = members_in_firewalls(observation) == members_in_firewalls(
@@ -70,6 +71,7 @@ async def refuse_other_participants(
     has_returned = set(running_among(observation, lost)) - set(prepared.proposal.running)
     if taking_part.names != prepared.desired.names or has_returned or not has_same_members:
         raise RefusalError("the members have changed in the meantime.", fix_option(AGAIN))
+    return complete
 
 
 async def begin_restore(prepared: PreparedRestore, hosts: Hosts) -> RestoreOutcome:
@@ -201,7 +203,7 @@ def _other_file_set_options(
         )
     if kept:
         yield fix_option(
-            Command(arguments=("restore", "--as-configured"), stack=stack),
+            Command(arguments=("restore", "--finish", "--as-configured"), stack=stack),
             when=f"the last good file set of {comma_list(kept)} cannot work any more",
         )
 

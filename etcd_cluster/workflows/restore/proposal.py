@@ -81,7 +81,9 @@ class Proposal:
         stack = Question(text, (self.stack,), piped=(self.cluster,))
         if not self.lost:
             return [stack]
-        text = f"Type the names of the lost members ({', '.join(self.lost)}): "
+        text = (
+            f"If they cannot return, type the names of the lost members ({', '.join(self.lost)}): "
+        )
         return [Question(text, self.lost), stack]
 
     def _loss_line(self) -> str:

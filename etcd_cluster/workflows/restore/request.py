@@ -17,6 +17,7 @@ class RestoreRequest:
     as_configured: bool
     skip_patroni_check: bool
     abort: bool
+    finish: bool
 
     @property
     def source(self) -> str:

@@ -2,7 +2,7 @@
 
 Everything that can fail is tried first, while the members keep running (prepare.py). Then the user
 must confirm, and only then does the restore start (finish.py). From that point on, running the
-command again finishes the restore, or aborts it with --abort.
+command again finishes the restore, and so does --finish. --abort aborts it.
 """
 
 from dataclasses import replace
@@ -22,7 +22,11 @@ from etcd_cluster.plan.restore.participants import (
     without_broken_hosts,
 )
 from etcd_cluster.plan.restore.snapshot import refuse_unreadable_rest
-from etcd_cluster.plan.restore.unfinished import begun_restore, members_still_restoring
+from etcd_cluster.plan.restore.unfinished import (
+    begun_restore,
+    members_still_restoring,
+    refuse_without_restore,
+)
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
@@ -30,6 +34,7 @@ from etcd_cluster.state.observed import Observation
 from etcd_cluster.workflows.restore.abort import abort_restore
 from etcd_cluster.workflows.restore.clients import with_allowed_client_hosts
 from etcd_cluster.workflows.restore.finish import PreparedRestore, finish_restore
+from etcd_cluster.workflows.restore.lost_hosts import fence_lost_hosts
 from etcd_cluster.workflows.restore.patroni import check_patroni
 from etcd_cluster.workflows.restore.prepare import (
     choose_file_sets,
@@ -51,12 +56,14 @@ async def prepare_or_continue(
         if is_new and (left_out := refuse_departed(observation, desired, then=AGAIN)):
             raise left_out.error()
         desired = desired.with_members(members_still_restoring(everyone, desired.departed))
-    observation = await with_client_hosts(await observe_with_votes(desired, hosts), desired, hosts)
-    request = replace(request, lost=_lost_members(request.lost, observation, desired))
-    observation = without_broken_hosts(observation, request.lost)
+    complete = await with_client_hosts(await observe_with_votes(desired, hosts), desired, hosts)
+    request = replace(request, lost=_lost_members(request.lost, complete, desired))
+    observation = without_broken_hosts(complete, request.lost)
     if request.abort:
         return await abort_restore(request, desired, observation, hosts)
-    taking_part = participants(observation, desired, request.lost)
+    if request.finish and not begun_restore(observation):
+        raise refuse_without_restore(observation, desired, "finish").error()
+    taking_part = participants(complete, desired, request.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
     taking_part = await with_allowed_client_hosts(taking_part, hosts)
@@ -70,6 +77,8 @@ async def prepare_or_continue(
         if too_old := refuse_unreadable_rest(observation, restored, begun.minor):
             raise too_old.error()
         await check_patroni(request, begun.clients, observation, taking_part, hosts)
+        lost = {*request.lost, *begun.origin.lost}
+        await fence_lost_hosts(lost, begun.token, complete, desired, hosts)
         return await finish_restore(
             taking_part,
             restored,

@@ -35,7 +35,7 @@ async def refuse_other_request(
         return
     if not reason:
         return
-    finish = restore_command(desired)
+    finish = restore_command(desired, "--finish")
     # A restore that has opened a client port cannot be aborted.
     end = finish if abort_obstacle(observation) else restore_command(desired, "--abort")
     raise RefusalError(

@@ -125,3 +125,13 @@ def test_copies_expire_with_their_ca_certificate_if_a_company_signs_that_ca_agai
     assert copies.with_replaced_ca(last, Rotation(generation=2, phase="sign"), signer=signed_again) == last
     ends = copies.with_replaced_ca(last, Rotation(), signer=signed_again).client_copies
     assert ends == {"apiserver": {"1": parsed.expires.isoformat()}}
+
+
+def test_copies_expire_with_the_issuing_ca_in_their_ca_crt_if_a_company_renews_it() -> None:
+    previous, renewed = stranger().certificate, stranger().certificate
+    [parsed] = parse_certificates(previous.encode())
+    last = LastRun(company_certificates=[previous], client_copies={"apiserver": {"1": "2099-01-01T00:00:00+00:00"}})
+    for unchanged in ([previous], [previous, renewed], []):
+        assert copies.with_replaced_issuers(last, unchanged) == last
+    ends = copies.with_replaced_issuers(last, [renewed]).client_copies
+    assert ends == {"apiserver": {"1": parsed.expires.isoformat()}}

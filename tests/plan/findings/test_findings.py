@@ -191,3 +191,8 @@ def test_a_host_whose_setup_is_older_than_the_latest_has_missed_a_change(setups:
     }
     found = findings(copy_with(HEALTHY, inspections=inspections), DESIRED)
     assert [finding.members for finding in found if finding.kind == "missed_change"] == missed
+
+
+@pytest.mark.parametrize(("used", "expected"), [(50_000, []), (60_000, ["descriptors"])])
+def test_leaked_connections_are_a_warning_before_etcd_has_no_descriptor_left(used: int, expected: list[str]) -> None:
+    assert kinds(inspected(descriptors=(used, 65536))) == expected

@@ -58,7 +58,7 @@ def test_no_edit_after_a_revoking_run_makes_members_trust_the_revoked_authority_
     """That run may have failed, so that its phase is not recorded as completed."""
     for last, begun in states():
         for completed, generation, revoked in product((last, begun), range(1, 4), (False, True)):
-            now = next_phase(completed, generation, revoked=revoked, begun=begun)
+            now = next_phase(completed, generation, revoked=revoked, revoked_before=begun.generation * begun.revoked)
             if begun.revoked and isinstance(now, Rotation):
                 assert min(now.trust("client").trusted) >= begun.generation, (completed, begun, now)
 

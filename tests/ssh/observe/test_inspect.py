@@ -14,7 +14,7 @@ from etcd_cluster.plan.findings.unchecked import SUBJECTS
 from etcd_cluster.state.inspection import HostSetup, Probe
 from tests.helpers.directory import Place
 
-VALUES = {"PORTS": "2379 2380", "WHOLE": "yes", "ENDPOINT": ""}
+VALUES = {"PORTS": "2379 2380", "WHOLE": "yes", "ENDPOINT": "", "SECONDS_EACH": "5"}
 STAND_INS = {
     "journalctl": "true",
     "systemd-analyze": "true",
@@ -109,9 +109,18 @@ def test_the_journal_is_printed_from_old_to_new(sound: Place) -> None:
     assert parse_inspection(sound.run("inspect", **VALUES).stdout).past.elections == (1.0, 2.0)
 
 
-def test_a_journal_that_is_longer_than_the_limit_is_no_failure(sound: Place) -> None:
-    write_program(sound, "journalctl", "yes 1.0 m1 etcd: 1 elected leader 2")
-    assert counts_as_well(sound, "inspect")
+def test_an_exit_is_found_behind_many_later_lines(sound: Place) -> None:
+    later = "yes 2.0 m1 etcd: 1 elected leader 2 | head -n 12000"
+    write_program(sound, "journalctl", f"{later}\necho '1.0 m1 systemd[1]: etcd.service: Scheduled restart job'")
+    printed = sound.run("inspect", **VALUES).stdout
+    assert ("Scheduled restart job" in printed, "unchecked" in printed, printed.count("elected")) == (True, False, 500)
+
+
+@pytest.mark.slow
+def test_a_journal_that_is_too_long_to_read_is_not_checked(sound: Place) -> None:
+    write_program(sound, "journalctl", "while echo 1.0 m1 etcd: a request took too long; do sleep 0.1; done")
+    printed = sound.run("inspect", **VALUES | {"SECONDS_EACH": "1"}).stdout
+    assert parse_inspection(printed).failed_probes == {"journal": "its last hour is too long to read in 3 s"}
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@
 source "$LIBRARY/adoption_return.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/metrics.sh"
 
 refuse() { # REASON [CODE]
   echo "The member was not given back: $1."
@@ -17,11 +18,7 @@ lock_out_runs() { # a run may have stopped another member, or may stop one next
   echo "$KEPT/give-back" >"$HELD"
 }
 
-metrics() { # prints nothing if the member does not answer
-  # shellcheck disable=SC2016  # for the inner shell
-  timeout 5 bash -c 'exec 8<>"/dev/tcp/127.0.0.1/$1" && printf "GET /metrics HTTP/1.0\r\n\r\n" >&8 && cat <&8' \
-    _ "$METRICS_PORT" 2>/dev/null || true
-}
+metrics() { read_metrics "$METRICS_PORT"; }
 
 cluster_version() { metrics | sed -n 's/^etcd_cluster_version{cluster_version="\(.*\)"} 1$/\1/p'; }
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Prints facts that no health check needs, one word and its value on each line. Changes nothing;
-# needs ROOT, UNIT, HELD, ENDPOINT and PORTS. With WHOLE, it reads every byte of the release.
+# needs ROOT, UNIT, HELD, ENDPOINT, PORTS and SECONDS_EACH. With WHOLE, it reads every byte of the
+# release. With WRITE, it tries a write.
 # With METRICS_PORT, it looks whether the member could move its metrics there.
 # A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
 source "$LIBRARY/as_root.sh"
@@ -84,9 +85,12 @@ print_other_edits() {
   ! grep -qsvE '^(initial-|#|$)' "$ROOT/initial.yml" || echo "edited $ROOT/initial.yml"
 }
 
-read_journal() { # journalctl also fails when `head` has enough, but then nothing reads that line
-  journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h ||
-    echo "unchecked journal 'journalctl' fails with exit code $?"
+read_journal() {
+  local seconds=$((3 * SECONDS_EACH))
+  timeout "$seconds" journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h || case $? in
+    124) echo "unchecked journal its last hour is too long to read in $seconds s" ;;
+    *) echo "unchecked journal 'journalctl' fails with exit code $?" ;;
+  esac
 }
 
 print_past() { # for observe/past.py
@@ -96,9 +100,10 @@ print_past() { # for observe/past.py
   if is_journal_discarded; then
     echo "unchecked journal the journal is empty, because journald has Storage=none"
   fi
-  { (read_journal) 2>/dev/null || true; } | head -n 10000 |
-    { grep -E "^unchecked |$of_systemd|$of_etcd|$of_raft" || (($? == 1)); } |
-    awk 'NR <= 500 { lines[++count] = $0 } END { while (count) print lines[count--] }' | # tac needs room in /tmp
+  # Each kind of line has its own limit, so that a flood of one kind hides no other.
+  (read_journal) 2>/dev/null | { grep -E "^unchecked |$of_systemd|$of_etcd|$of_raft" || (($? == 1)); } |
+    awk -v raft="$of_raft" '++seen[/^unchecked /, /slow fdatasync/, $0 ~ raft] <= 500 { lines[++count] = $0 }
+      END { while (count) print lines[count--] }' | # tac needs room in /tmp
     sed -E 's/,"stacktrace":".*/}/; /^unchecked /!s/^/past /'
 }
 
@@ -106,6 +111,23 @@ print_authentication() { # the name in the server certificate is no user
   local -x GOGC=off GOMAXPROCS=1 # as in observe.sh
   is_denied 2 --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" || return 0
   if is_denied 2; then echo "authentication denied"; else echo "authentication on"; fi
+}
+
+# A transaction whose condition is never true changes no key and no revision. But like any write, it
+# must pass the quota, the alarms and raft. A client would also try again after an election.
+try_write() {
+  local -x GOGC=off GOMAXPROCS=1
+  local answer key=/etcd-cluster/test
+  for _ in 1 2; do
+    answer=$(printf 'ver("%s") < "0"\n\nput %s test\n\n\n' "$key" "$key" |
+      here --command-timeout="${SECONDS_EACH}s" txn 2>&1) && return
+  done
+  [[ "$answer" =~ $DENIED ]] || echo "write_error ${answer##*Error: }"
+}
+
+print_descriptors() { # PROCESS: how many it has open, and its limit
+  local open=("/proc/$1/fd/"*)
+  awk -v open="${#open[@]}" '/^Max open files/ { print "descriptors", open, $4 }' "/proc/$1/limits" || true
 }
 
 print_metrics_holder() {
@@ -163,7 +185,10 @@ print_lock
 file_set=$(readlink -f "$ROOT/current")
 
 unit=$(systemctl show -p MainPID -p NRestarts -p ActiveState etcd.service)
-if [[ "$unit" =~ MainPID=([1-9][0-9]*) ]]; then stat -c 'since %Y' "/proc/${BASH_REMATCH[1]}" || true; fi
+if [[ "$unit" =~ MainPID=([1-9][0-9]*) ]]; then
+  stat -c 'since %Y' "/proc/${BASH_REMATCH[1]}" || true
+  print_descriptors "${BASH_REMATCH[1]}"
+fi
 if [[ "$unit" =~ NRestarts=([0-9]+) ]]; then echo "restarts ${BASH_REMATCH[1]}"; fi
 sed -n 's/^quota-backend-bytes: /quota /p' "$file_set/cfg/etcd.yml" || true
 print_certificates
@@ -178,3 +203,4 @@ print_setup
 print_past
 print_lost_packets 2>/dev/null
 if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi
+[[ -z "${WRITE:-}" ]] || try_write

@@ -259,11 +259,11 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   if [[ "$process" != 0 && "$latest" == *"failed to publish local member"* ]]; then report_own_members; fi
   [[ "$unit" == *NRestarts=0* && "$unit" == *Result=success* ]] || report file_sets "$(print_file_sets | sort -rn)"
   report database "$(exec stat -c %s "$ROOT/data/member/snap/db" 2>/dev/null)"
-  # For root, only a read-only file system is not writable.
-  for place in "$ROOT/data" "$ROOT"; do
-    if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
-  done
 fi
+# For root, only a read-only file system is not writable.
+for place in "$ROOT/data" "$ROOT"; do
+  if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
+done
 [[ -z "$current" || -x "$ETCDCTL" ]] || report noexec "$(noexec_mount "$ROOT/releases")"
 report current "$current"$'\n'"$release"
 report settings "${settings_link##*/}"
