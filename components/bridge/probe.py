@@ -26,6 +26,7 @@ from etcd_cluster.observe.accounts import with_accounts
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections
 from etcd_cluster.plan.client_hosts.updates import is_check_due
+from etcd_cluster.plan.findings.differences import Request
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.findings.verdict import judge_cluster
 from etcd_cluster.plan.planner import plan_reachable, refuse_hosts
@@ -210,7 +211,10 @@ async def observe_now(
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
         observation = await observe_with_clients(desired, hosts, client_seconds, seconds)
         observation = await with_accounts(observation, desired, hosts)
-        return await with_inspections(observation, desired, hosts) if inspects else observation
+        if not inspects:
+            return observation
+        writes = not pulumi.runtime.is_dry_run()
+        return await with_inspections(observation, desired, hosts, writes=writes)
 
 
 async def note_working_clients(result: ProbeResult) -> None:
@@ -230,6 +234,8 @@ def is_repair_needed(result: ProbeResult) -> bool:
         return True
     if not is_done(plan_reachable(result.observation, result.desired)):
         return True  # the rollout also reports a refusal
+    if judge_cluster(result.observation, result.desired).failures(Request.UP):
+        return True
     if result.observation.unreachable and not pulumi.runtime.is_dry_run():
         with advice_for_cluster(result.desired):
             _warn_of_unreachable_hosts(result.observation, result.desired)

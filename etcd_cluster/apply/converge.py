@@ -4,10 +4,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
-from etcd_cluster.advice.actions import DESTROY
+from etcd_cluster.advice.actions import DESTROY, Command
 from etcd_cluster.advice.errors import (
     ClientUpdateError,
     NotHealthyError,
+    OperationError,
 )
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.apply.client_hosts.waits import (
@@ -24,6 +25,7 @@ from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.plan.client_hosts.updates import is_check_due
+from etcd_cluster.plan.findings.differences import Request
 from etcd_cluster.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.planner import Planner, plan
@@ -49,12 +51,12 @@ async def converge(
     warn: Callable[[str], None] = print_progress,
     planner: Planner = plan,
     *,
-    is_edited: bool = False,
+    request: Request = Request.CONVERGE,
 ) -> RolloutOutput:
     """Bring the cluster to the desired state, or raise OperationError.
 
-    `is_edited` means that Pulumi may have changed something, so that the clients must be tried even
-    if the plan is empty.
+    In `pulumi up`, Pulumi may have changed something, so the clients are tried even if the plan is
+    empty. There, a difference that remains raises the error. Otherwise, it is in `failures`.
     """
     done: list[Step] = []
     clients = ClientWatch(desired, hosts)
@@ -72,7 +74,7 @@ async def converge(
     except NotHealthyError as error:
         await _add_fix_of_next_run(error, desired, hosts)
         raise
-    if done or is_edited or is_check_due(observation, desired):
+    if done or request is Request.UP or is_check_due(observation, desired):
         observation = await clients.require_working(observation, done)
     reminders = (
         *endpoint_reminders(done, observation, desired),
@@ -82,8 +84,11 @@ async def converge(
     )
     linked = await with_links(observation, desired, hosts)
     # The command already reported the rejected clients before the first restart.
-    inspected = await with_inspections(linked, desired, hosts, rejected=False)
+    inspected = await with_inspections(linked, desired, hosts, rejected=False, writes=True)
     verdict = judge_cluster(inspected, desired)
+    failures = verdict.failures(request)
+    if failures and request is Request.UP:
+        raise _difference_error(failures, desired)
     warnings = (*verdict.findings, *reminders)
     for warning in warnings:
         warn(str(warning))
@@ -97,7 +102,15 @@ async def converge(
         state=verdict.state,
         problems=verdict.problems or None,
         warnings=len(warnings),
+        failures=failures or None,
     )
+
+
+def _difference_error(failures: list[str], desired: Desired) -> OperationError:
+    status = Command(arguments=("status",), stack=desired.stack)
+    lines = "".join(f"\n  - {failure}" for failure in failures)
+    problem = f"all steps are done, but {desired.cluster} is not as requested:{lines}\n"
+    return OperationError(problem, fix_option(status, note="It shows what to repair."))
 
 
 async def _follow_past_clients(

@@ -12,7 +12,7 @@ from etcd_cluster.cli.shared.declaration import (
 from etcd_cluster.cli.shared.interruption import InterruptionOptions
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
-from etcd_cluster.plan.findings.verdict import code_after_change
+from etcd_cluster.plan.findings.verdict import EXIT_NEEDS_ATTENTION
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack.lock import lock_name
 from etcd_cluster.stack.no_cluster import forget_no_cluster
@@ -43,8 +43,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     if options.bootstrap:
         return Answer((await bootstrap_cluster(desired, hosts)).as_json())
     result = await roll_out(options.with_consent(desired), hosts, options.stack)
-    code = code_after_change(result.problems or ()) if options.stack else 0
-    return Answer(result.as_json(), code)
+    return Answer(result.as_json(), EXIT_NEEDS_ATTENTION if result.failures else 0)
 
 
 COMMAND = Subcommand(

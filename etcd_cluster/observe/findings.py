@@ -20,16 +20,19 @@ async def with_inspections(
     *,
     whole: bool = False,
     rejected: bool = True,
+    writes: bool = False,
 ) -> Observation:
     """Add host inspections, client port tests, rejected clients and etcd users to the observation.
 
     Unreachable hosts are skipped. With `whole`, hosts verify their etcd binaries by checksum
-    instead of by change time. If `rejected` is false, rejected clients are not read.
+    instead of by change time. If `rejected` is false, rejected clients are not read. With `writes`,
+    one member with quorum tries a write, which changes no key.
     """
     names = [host.name for host in observation.hosts if host.name in desired.names and host.current]
     running = [name for name in names if observation[name].running and rejected]
+    writer = next((name for name in names if writes and observation[name].has_quorum), "")
     inspections, observation, (clients, unread) = await asyncio.gather(
-        inspect_hosts(names, desired, hosts, whole=whole),
+        inspect_hosts(names, desired, hosts, whole=whole, writer=writer),
         with_client_ports(observation, desired, hosts),
         rejected_clients(running, desired, hosts),
     )

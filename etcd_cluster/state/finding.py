@@ -10,6 +10,8 @@ from etcd_cluster.common.record import AliasedRecord, WordsInJson
 
 # Any of these means that the cluster needs attention, and `status` exits with code 4.
 Trouble = Literal[
+    "no_write",
+    "revoked_keys",
     "broken_link",
     "client_port",
     "changed_files",

@@ -121,6 +121,7 @@ class RolloutOutput:
     state: str | None = None
     warnings: int | None = None
     problems: Sequence[str] | None = None  # why the cluster needs attention
+    failures: Sequence[str] | None = None  # the differences that fail a typed `converge`
 
     @classmethod
     def parse(cls, stdout: str) -> Self:

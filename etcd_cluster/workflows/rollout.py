@@ -8,6 +8,7 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.converge import converge
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.plan.findings.differences import Request
 from etcd_cluster.plan.planner import plan, plan_reachable, plan_until_recorded
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack import export
@@ -34,7 +35,8 @@ async def roll_out(desired: Desired, hosts: Hosts, typed_stack: str) -> RolloutO
     await warn_of_rejections(desired, hosts)
     # When run by hand or by a script, `converge` reports an unreachable host in its exit code.
     planner = plan if typed_stack and not desired.may_interrupt else plan_reachable
-    result = await converge(desired, hosts, warn, planner, is_edited=not typed_stack)
+    request = Request.CONVERGE if typed_stack else Request.UP
+    result = await converge(desired, hosts, warn, planner, request=request)
     # Only `pulumi up` can advance a CA rotation to its next phase.
     return result if typed_stack else await with_previous_clients(result, desired, hosts)
 

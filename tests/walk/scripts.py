@@ -330,7 +330,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     # requests to etcd
 
-    def _etcdctl(self) -> None:
+    def _etcdctl(self) -> None:  # noqa: C901
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
         self.require(self.is_root(), DENIED, 1)
         cluster = self.world.cluster_of(self.name)

@@ -10,7 +10,7 @@ import pytest
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.cli.shared.catalog import MODULES, load_command
 from etcd_cluster.cli.shared.declaration import NO_RESULT
-from etcd_cluster.plan.findings.verdict import TROUBLES
+from etcd_cluster.plan.findings.differences import TROUBLES
 from etcd_cluster.state.finding import Trouble
 from tests.walk.commands import ending
 from tests.walk.histories import cluster

@@ -63,7 +63,7 @@ def note_cluster(options: CommandOptions, desired: Desired) -> None:
 def end_with_verdict(command: Subcommand[Any], run: CommandRun) -> int:
     """Print the cluster's health if the command may have changed it, and return an exit code.
 
-    The code is 4 if this check finds a closed client port, otherwise 0.
+    The code is 4 if this check finds a difference that no rule allows, otherwise 0.
     """
     if run.desired is None or not _needs_verdict(command, run, None):
         return 0

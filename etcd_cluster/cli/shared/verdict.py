@@ -6,11 +6,12 @@ from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections
+from etcd_cluster.plan.findings.differences import Request
 from etcd_cluster.plan.findings.findings import is_trouble
 from etcd_cluster.plan.findings.refusals import is_reported
 from etcd_cluster.plan.findings.verdict import (
+    EXIT_NEEDS_ATTENTION,
     Verdict,
-    code_after_change,
     judge_cluster,
     state_text,
     status_advice,
@@ -34,7 +35,7 @@ def print_verdict(desired: Desired) -> int:
     for finding in verdict.findings:
         print_progress(f"warning: {finding}")
     print_progress(verdict_text(verdict, desired), last=True)
-    return code_after_change(verdict.problems)
+    return EXIT_NEEDS_ATTENTION if verdict.failures(Request.OTHER) else 0
 
 
 def state_after_failure(desired: Desired, error: OperationError) -> tuple[str, str]:
@@ -72,4 +73,5 @@ async def _read_verdict(desired: Desired) -> Verdict:
         observation = await observe_with_clients(
             desired, hosts, member_seconds=desired.limits.observe
         )
-        return judge_cluster(await with_inspections(observation, desired, hosts), desired)
+        observation = await with_inspections(observation, desired, hosts, writes=True)
+        return judge_cluster(observation, desired)

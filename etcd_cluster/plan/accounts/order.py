@@ -95,6 +95,15 @@ def refuse_enabling_in_pause(
     )
 
 
+def pending_account_changes(observation: Observation, desired: Desired) -> Plan:
+    """Return every change that etcd's users still need, also one that no plan can make now."""
+    observed = observation.authentication
+    if observed is None or observed.accounts is None or desired.authentication is None:
+        return ()
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
+    return (*opening, *closing)
+
+
 def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the configured etcd users after a restore, deleting all others unless `adopt` is set."""
     observed = observation.authentication

@@ -10,6 +10,7 @@ from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.config.rules.accounts import reserved_names
 from etcd_cluster.config.types import CLIENT_NAME
 from etcd_cluster.plan.accounts.gateway import open_users
+from etcd_cluster.plan.questions import reached_members
 from etcd_cluster.state.accounts import (
     PAGE,
     ROOT,
@@ -19,7 +20,7 @@ from etcd_cluster.state.accounts import (
     tools_user,
 )
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.observed import Observation
 
 NEW_FILES = fix_option(
@@ -50,6 +51,21 @@ def access_findings(observation: Observation, desired: Desired) -> Iterator[Clus
         turn_on = fix_option(SetKey(key=("authentication",), value="true"), UP)
         yield ClusterFinding(kind="authentication", message=message, fix=(turn_on,))
     yield from _unknown_users(observed, desired)
+
+
+def revoked_key_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    """Yield a finding for the members that a revocation has not reached yet."""
+    targets = reached_members(observation, desired) if desired.revokes_clients else []
+    hosts = [(observation[one.name], one.trust) for one in targets if one.trust]
+    # etcd reads its trust bundles only when it starts.
+    names = tuple(
+        host.name
+        for host, trust in hosts
+        if host.running and (host.trust != trust or host.restart != host.current_restart)
+    )
+    if names:
+        message = "clients with a revoked key can still connect"
+        yield member_finding("revoked_keys", names, message, (fix_option(UP),))
 
 
 def _unknown_users(observed: ObservedAccounts | None, desired: Desired) -> Iterator[ClusterFinding]:

@@ -7,21 +7,24 @@ does it match the configuration, will it survive a reboot, and has it been healt
 from collections.abc import Iterable, Iterator
 from typing import get_args
 
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.plan.accounts.gateway import gateway_findings
 from etcd_cluster.plan.accounts.watches import watch_findings
 from etcd_cluster.plan.adoption.accounts import password_warnings
 from etcd_cluster.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.plan.client_hosts.warnings import client_warnings, switch_reminders
-from etcd_cluster.plan.findings.access import access_findings
+from etcd_cluster.plan.findings.access import access_findings, revoked_key_findings
 from etcd_cluster.plan.findings.certificates import due_certificates, unfinished_rotation
 from etcd_cluster.plan.findings.missed_changes import missed_changes
 from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
+from etcd_cluster.state.alarms import cluster_alarms
+from etcd_cluster.state.causes import by_hand_on, read_journal_text
 from etcd_cluster.state.client_copies import expiry_warnings
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.destroy import destroy_problem, options_to_end_destroy
-from etcd_cluster.state.finding import ClusterFinding, Notice, Trouble
+from etcd_cluster.state.finding import ClusterFinding, Notice, Trouble, member_finding
 from etcd_cluster.state.links import client_port_findings, link_findings, lost_packet_findings
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.past import past_findings
@@ -37,6 +40,8 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
     )
     return (
         *_destroy_findings(desired),
+        *_write_findings(own),
+        *revoked_key_findings(own, desired),
         *link_findings(observation),
         *client_port_findings(observation),
         *unchecked_findings(own),
@@ -74,6 +79,15 @@ def _destroy_findings(desired: Desired) -> Iterator[ClusterFinding]:
         message = destroy_problem(desired.cluster, stage)
         fix = options_to_end_destroy(stage)
         yield ClusterFinding(kind="unfinished_destroy", message=message, fix=fix)
+
+
+def _write_findings(observation: Observation) -> Iterator[ClusterFinding]:
+    """Yield a finding if the test write has failed, unless an alarm explains that."""
+    for name, inspection in observation.inspections.items():
+        if inspection.write_error and not cluster_alarms(observation):
+            journal = by_hand_on(name, "read_journal", read_journal_text("the host"))
+            message = f"etcd has not accepted a write: {inspection.write_error}"
+            yield member_finding("no_write", (name,), message, (fix_option(journal),))
 
 
 def _backup_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:

@@ -137,7 +137,7 @@ async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
 async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
     """Return an observation with everything that `build_status` needs."""
     observation = await observe_with_clients(desired, hosts)
-    observation = await with_inspections(observation, desired, hosts, whole=True)
+    observation = await with_inspections(observation, desired, hosts, whole=True, writes=True)
     return await with_store(observation, hosts)
 
 
