@@ -39,6 +39,7 @@ from etcd_cluster.stack.export import read_resources
 from etcd_cluster.stack.histories import whole_history
 from etcd_cluster.stack.other_stacks import counterpart_among, read_counterpart
 from etcd_cluster.stack.project import promotion_circle
+from etcd_cluster.stack.run_notes import note_override
 from etcd_cluster.state.recorded import (
     ROLLOUT,
     LastRun,
@@ -118,6 +119,7 @@ def check_changes(spec: ClusterSpec, state: RecordedState) -> None:
     has_override = _is_unused(promotion.reason, state.last)
     source = gate.describe_source(promotion.source)
     if changes and has_override:
+        note_override(own_name(), spec.name, promotion.reason)
         lines = "".join(f"\n  - {change}" for change in changes)
         messages.warn(
             f"promotion.override allows this change, so {source} was not checked: "

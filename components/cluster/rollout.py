@@ -31,6 +31,7 @@ from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.hosts.guards import urgent_vms
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
@@ -39,7 +40,9 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import known_changes
 from etcd_cluster.components.stack.recorded_state import RecordedState
+from etcd_cluster.environments.edits import outer_edits
 from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.run_notes import note_edits
 from etcd_cluster.state.destroy import destroy_stage
 from etcd_cluster.state.recorded import MEMBERSHIP, ROLLOUT, STASH, RolloutOutput
 
@@ -77,7 +80,9 @@ class BootstrapAndRollout(Component):
         spec = late.spec
         super().__init__("etcd:cluster:Cluster", spec.name, opts)
         self._cluster_name = spec.name
-        self._late = late
+        self._changes = known_changes(late, state)
+        if edits := outer_edits(self._changes.edits):
+            note_edits(own_name(), spec.name, [edit.key for edit in edits])
         self._state = state
         self.recorded_id = state.recorded(STASH, "-founded").stashed
         self._departures = hosts.departures
@@ -183,9 +188,7 @@ class BootstrapAndRollout(Component):
         # plan requires that.
         first_stamps = self.check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
-        tries_clients = (
-            bool(desired.declared) and known_changes(self._late, self._state).reach_hosts
-        )
+        tries_clients = bool(desired.declared) and self._changes.reach_hosts
         after_memberships = self.child(depends_on=self.memberships)
         self.resource = rollout = local_command(
             f"{name}-rollout",

@@ -17,6 +17,7 @@ from etcd_cluster.apply.client_hosts.waits import (
     wait_for_new_machines,
 )
 from etcd_cluster.apply.client_hosts.watch import ClientWatch
+from etcd_cluster.apply.history import note_rollout
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
@@ -93,6 +94,7 @@ async def converge(
     for warning in warnings:
         warn(str(warning))
     paused = paused_in(planner(observation, desired))
+    note_rollout(observation, desired, is_paused=bool(paused))
     if paused:
         print_progress(pause_message(desired, paused))
     print_progress(verdict_text(verdict, desired))

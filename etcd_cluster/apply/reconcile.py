@@ -16,6 +16,7 @@ from etcd_cluster.apply.causes import add_inspected_causes
 from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.apply.client_ports import PortWatch
 from etcd_cluster.apply.edits import EditNotice
+from etcd_cluster.apply.history import note_change
 from etcd_cluster.apply.interrupt import Interrupts
 from etcd_cluster.apply.step import apply_step
 from etcd_cluster.common.copies import copy_with
@@ -37,6 +38,7 @@ from etcd_cluster.plan.preview.summary import (
     health_summary,
 )
 from etcd_cluster.plan.repetition import repeated_step_error
+from etcd_cluster.plan.restore.steps import PrepareRestore
 from etcd_cluster.plan.rollout.pausing import as_planned
 from etcd_cluster.plan.steps import Plan, Refusal, Start, Step, is_done
 from etcd_cluster.ssh.interface import Hosts
@@ -145,6 +147,7 @@ async def _do_steps(
             continue
 
         has_begun = True
+        await _note_in_history(steps, observation, desired)
         try:
             kept = observation.authentication if begins_unrelated(steps) else None
             held = as_planned(steps, observation, desired)
@@ -163,6 +166,11 @@ async def _do_steps(
         f"{desired.cluster}: the plan is not empty after more steps than a change needs.\n"
         f"Run {typed_command()} again, and report this bug."
     )
+
+
+async def _note_in_history(steps: Plan, observation: Observation, desired: Desired) -> None:
+    if not isinstance(steps[0], PrepareRestore):  # the user can still decline that restore
+        await note_change([step.action for step in steps], observation, desired)
 
 
 def _most_turns(members: int, client_hosts: int, done: list[Step]) -> int:

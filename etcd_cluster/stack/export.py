@@ -157,7 +157,7 @@ def with_records(
         desired,
         known_cluster=rollout.cluster_id,
         was_applied=bool(rollout.members),
-        is_paused=bool(rollout.waiting),
+        were_waiting=tuple(rollout.waiting or ()),
         delivered=rollout.client_hosts,
         departed=departed_members(desired, cluster) if cluster else desired.departed,
         last_run=last_run,

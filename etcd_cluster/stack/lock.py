@@ -32,13 +32,18 @@ TURN = 1.0  # seconds that other commands of the same run have to take the lock
 MOST_REASONS = 9
 
 
-def run_signature(command: str, stack: str) -> str:
-    """Return a line that identifies a lock holder: command, user, stack, process ID and time."""
+def operator_and_machine() -> tuple[str, str]:
+    """Return the names of the user who runs this command, and of their machine."""
     try:
         user = getpass.getuser()
     except OSError, KeyError:  # the user ID has no name
         user = str(os.getuid())
-    account = f"{user}@{socket.gethostname()}"
+    return user, socket.gethostname()
+
+
+def run_signature(command: str, stack: str) -> str:
+    """Return a line that identifies a lock holder: command, user, stack, process ID and time."""
+    account = "@".join(operator_and_machine())
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
     return f"'{command}' of {account}, stack {stack}, process {os.getpid()}, since {since}"
 

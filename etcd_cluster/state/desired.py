@@ -261,7 +261,7 @@ class Desired(Record):
     members: tuple[DesiredMember, ...]
     downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade
     pause_after: int = 0  # a change pauses after it has restarted so many members; 0: no pause
-    is_paused: bool = False  # the last rollout has ended with a pause
+    were_waiting: tuple[str, ...] = ()  # at the end of the last rollout
     waiting: tuple[str, ...] = ()  # members that keep their own files: see plan/rollout/pausing.py
     paused_version: str = ""  # of etcd, for which they wait
     is_revoking: bool = False  # any phase of a revocation. It is set only with `pause_after`

@@ -27,6 +27,8 @@ READING = {
     *adoption.READING,
     "observe",
     "health",
+    "read_history",
+    "add_history",  # nothing depends on it, so it is no point at which a run is killed
     "heard_peers",
     "inventory",
     "preflight",
@@ -194,6 +196,15 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _heard_peers(self) -> str:
         cluster = self.world.cluster_of(self.name)
         return "\n".join(f"{cluster.entries[name].member:x}" for name in cluster.joined if name != self.name)
+
+    def _read_history(self) -> str:
+        return self.machine.history
+
+    def _add_history(self) -> str:
+        self.require(not self.machine.read_only, NOT_WRITABLE, 1)
+        is_new = bool(self.machine.installed) and not self.machine.history
+        self.machine.history += f"{self['ENTRIES']}\n" * bool(self.machine.installed)
+        return "new" * is_new
 
     def _last_good(self) -> str:
         if self.machine.last_good is None:

@@ -19,7 +19,8 @@ from tests.walk.world import World
 
 RESTORE, ADOPTION, DESTROY = Unfinished
 DECLARED = {
-    Scope.NOTHING: "status preview plan logs preflight observe report backups keys compare help guard check-logins",
+    Scope.NOTHING: "status preview plan history logs preflight observe report backups keys compare help guard "
+    "check-logins",
     Scope.LOCAL_FILES: "init bundle clients promote pre-destroy",
     Scope.BACKUPS: "backup drill last-backup",
     Scope.UNUSED_RESOURCES: "relay vm-address",

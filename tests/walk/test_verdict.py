@@ -32,7 +32,7 @@ CHANGING = {  # with their arguments
 }
 WITHOUT_MODEL = {"restart", "reboot", "restore-keys"}  # their work is left out. The engine tests have it
 OTHERS = {
-    "they only read": "status preview plan logs preflight observe report backups keys compare help",
+    "they only read": "status preview plan history logs preflight observe report backups keys compare help",
     "they only read or wait, for Pulumi": "guard relay vm-address check-logins pre-destroy",
     "they write files on this machine": "init bundle clients promote",
     "they write to the backup store, or test it": "backup drill last-backup",

@@ -98,6 +98,7 @@ class Machine:
     initial: str = ""
     rebuild: str = ""
     restarts_due: str = ""
+    history: str = field(default="", compare=False)
     watches: frozenset[Watch] = field(default=frozenset(), compare=False)  # they end only with the process
     files: str = ""  # the texts of the firewall
     closed: bool = False  # the firewall keeps clients out

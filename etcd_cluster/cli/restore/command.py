@@ -28,6 +28,7 @@ from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.history import in_history, note_failure
 from etcd_cluster.workflows.restore.finish import (
     PreparedRestore,
     begin_restore,
@@ -100,7 +101,13 @@ def _run_connected[Result](
         logins = all_logins(desired)
         async with Connections(logins, desired.limits, patience=0, run=signature) as hosts:
             await Gate(options).lock_hosts(desired, hosts)
-            return await work(hosts)
+            async with in_history(
+                "restore --abort" if options.abort else "restore", desired, hosts
+            ):
+                result = await work(hosts)
+                if isinstance(result, RestoreOutcome) and result.has_failed:
+                    note_failure()
+                return result
 
     return asyncio.run(connect_and_work())
 

@@ -13,6 +13,7 @@ MODULES = {  # in the order of --help
     "clients": "clients",
     "preview": "preview",
     "plan": "plan",
+    "history": "history",
     "logs": "logs",
     "preflight": "preflight.command",
     "observe": "observe",

@@ -21,6 +21,7 @@ from etcd_cluster.stack.renamed import with_current_stack
 from etcd_cluster.stack.silent_hosts import seconds_of_silence
 from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.history import in_history, note_failure
 
 type Work[Options] = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
 
@@ -71,7 +72,7 @@ class HostsAction[Options: CommandOptions](ABC):
         )
         if self.runs_on_delete and isinstance(options, MemberOptions):
             _count_silence(options.member, desired, connections)
-        async with connections as hosts:
+        async with connections as hosts, in_history(options.command, desired, hosts):
             await gate.enter(desired, hosts, is_vm_deleted=is_vm_deleted)
             yield desired, hosts
 
@@ -88,7 +89,10 @@ class OnHosts[Options: CommandOptions](HostsAction[Options]):
         if self.refresh:
             desired = await asyncio.to_thread(self.refresh, options, desired)
         async with self._connect(options, desired) as (connected, hosts):
-            return await self.work(options, connected, hosts)
+            answer = await self.work(options, connected, hosts)
+            if answer.code:
+                note_failure()
+            return answer
 
 
 async def pass_gate(options: CommandOptions, desired: Desired) -> None:

@@ -31,13 +31,11 @@ def waiting_members(observation: Observation, desired: Desired) -> tuple[str, ..
     changed, unchanged = _changed_and_unchanged(observation, desired)
     if _is_majority(changed, desired):
         return ()
-    # A host that is down during a pause can be the one that has the change.
-    unknown = len(observation.unreachable) if desired.is_paused else 0
-    allowed = max(0, desired.pause_after - len(changed) - unknown)
+    # The members that have tried the last change try this one too, also if their hosts are down.
+    first = set(desired.names).difference(desired.were_waiting) if desired.were_waiting else set()
+    allowed = max(0, desired.pause_after - len(changed | (first - observation.reached.keys())))
     order = restart_order(observation, unchanged, unhealthy_members(observation, desired))
-    # A member that has tried an earlier change tries this one too. Otherwise, two would have it.
-    parts = {name: (observation[name].release, observation[name].settings) for name in order}
-    order.sort(key=lambda name: [*parts.values()].count(parts[name]))
+    order.sort(key=lambda name: name not in first)
     crashed = _crashed_members(observation, desired)
     later = [desired.target(name) for name in sorted(order[allowed:]) if name not in crashed]
     return names_of(

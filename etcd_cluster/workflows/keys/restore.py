@@ -7,6 +7,7 @@ from typing import NamedTuple
 from etcd_cluster.advice.actions import Again, Command
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.apply.history import note_change, note_source
 from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.text_layout import count_text, wrap_text
 from etcd_cluster.common.units import size_text
@@ -93,8 +94,10 @@ async def _put_back(
     keys = count_text(len(writes), "key")
     text = f"writing {keys}. To undo this, run:\n  {undo_line(undo, desired)}"
     writer = KeyWriter(live=source.live, undo=undo)
+    note_source(source.description)
+    await note_change([f"write {keys}"], source.observation, desired)
     try:
-        with shown_step(text, "write keys"):
+        with shown_step(text, f"write {keys}"):
             await write_keys(transactions, source.keys, writer, overwrites=request.overwrite)
         if objects_of(writes):
             print_progress(f"comparing again in {REACTION} s")

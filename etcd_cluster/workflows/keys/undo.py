@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.apply.history import note_change, note_source
 from etcd_cluster.common.text_layout import count_text, wrap_text
 from etcd_cluster.keys.differences import batches
 from etcd_cluster.keys.kubernetes import encryption_of
@@ -60,6 +61,8 @@ async def undo_keys(
         await _check_objects(entries, live, is_chosen=bool(prefixes))
         if await confirm(proposal, live.session):
             await _check_objects(entries, live, is_chosen=bool(prefixes))
+        note_source(f"the undo file {path.name}")
+        await note_change(["undo the writes of restore-keys"], observation, desired)
         writer = KeyWriter(live=live)
         progress = KeyProgress(hosts, "reverted", len(entries))
         for keys in _key_batches(entries):

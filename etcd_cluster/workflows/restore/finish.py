@@ -7,6 +7,7 @@ from etcd_cluster.advice.actions import AGAIN, UP_WITHOUT_PREVIEW, ByHand, Comma
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError, ScriptError
 from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.apply.history import note_source
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.text_layout import with_period
 from etcd_cluster.observe.cluster import observe
@@ -113,6 +114,7 @@ async def finish_restore(
     def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
         return with_api_server_steps(planner(observation, desired), observation, desired)
 
+    note_source(source)
     done: list[Step] = []
     try:
         observation = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)

@@ -98,7 +98,7 @@ remove_files() {
   fi
   [[ -z "$(hosts_block "$ROOT/members")" ]] || rm "$ROOT/members"
   rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,installed{,.new,.digest},initial.yml,identity.json}
-  rm -f "$ROOT"/{rebuild,restarts-due}{,.new}
+  rm -f "$ROOT"/{history,rebuild,restarts-due}{,.new}
   rm -f "$ROOT"/restore/{etcd.db,prepared.json,begun.json}{,.part,.new}
   [[ ! -e "$ROOT/restore/undo/unit" ]] || rm -rf "$ROOT/restore/undo"
   rmdir "$ROOT/restore" 2>/dev/null || true
