@@ -97,7 +97,7 @@ def test_a_restore_that_has_begun_stops_every_other_change_and_names_the_command
             converged(place)
             continue
         changes = place.changes
-        with pytest.raises(RefusalError, match=r"not finished (?s:.*)[Rr]un:\n.* restore --stack s"):
+        with pytest.raises(RefusalError, match=r"not finished (?s:.*)[Rr]un:\n.* restore --finish --stack s"):
             converged(place)
         assert place.changes == changes
 
@@ -122,7 +122,7 @@ def test_a_restore_is_given_up_until_it_opens_a_port_also_if_that_is_killed_anyw
             continue
         if "impossible" in place.undo.values():
             with pytest.raises(
-                RefusalError, match=r"cannot be aborted: .* client ports.*\n.*, run:\n.* restore --stack s"
+                RefusalError, match=r"cannot be aborted: .* client ports.*\n.*, run:\n.* restore --finish --stack s"
             ):
                 abort(place)
             continue

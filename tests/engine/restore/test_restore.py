@@ -196,7 +196,7 @@ def kill_a_restore_and_refuse_other_changes(
     kill_restore(stack, machines, reached, *AGAIN)
     refused = stack.failed_up()
     assert "the restore of test is not finished on m" in refused
-    assert f"etcd-cluster restore --stack {stack.name}" in refused
+    assert f"etcd-cluster restore --finish --stack {stack.name}" in refused
 
 
 def kill_before_m3_stops(stack: Stack, machines: Machines) -> None:

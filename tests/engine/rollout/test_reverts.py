@@ -138,15 +138,42 @@ def test_members_that_were_only_stopped_keep_their_files_without_quorum(cluster:
     assert_healthy(cluster, machines)
 
 
+def test_files_that_have_failed_do_not_keep_crashed_members_down(cluster: Stack, machines: Machines) -> None:
+    cluster.configure({"settings": SETTINGS | {"heartbeat_interval": "150ms"}})
+    for name in NAMES:
+        machines.run(name, REJECT)
+    for name in NAMES[1:]:
+        machines.run(name, CRASH.format(part="bin"))
+    assert "m2 was rolled back" in one_line(shown(cluster.failed_up()))
+    for name in NAMES[1:]:
+        machines.run(name, ": >/etc/crashes")
+    wait_until("the quorum is back", lambda: "3 of 3 members healthy" in cluster.attempt_operation("status").stdout)
+    for name in NAMES:
+        machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")
+    cluster.configure({"settings": SETTINGS})
+    cluster.up()
+    assert_healthy(cluster, machines)
+
+
+def test_a_revert_without_quorum_keeps_a_quota_that_the_database_needs(cluster: Stack, machines: Machines) -> None:
+    for name in NAMES:
+        machines.run(name, "systemctl stop etcd && truncate --size '>80M' /opt/etcd/data/member/snap/db")
+    cluster.configure({"settings": SETTINGS | {"quota": "64MiB"}})
+    assert "the database has 80" in one_line(shown(cluster.failed_up()))
+    cluster.configure({"settings": SETTINGS})
+    cluster.up()
+    assert_healthy(cluster, machines)
+
+
 def test_a_member_that_lost_its_data_does_not_end_a_paused_upgrade(cluster: Stack, machines: Machines) -> None:
     lab("release", LAST)
     cluster.configure({"release": release(LAST), "pause_after": 1})
     cluster.up()
     waiting = cluster.output("waiting")
     machines.run(waiting[0], "systemctl stop etcd && rm -r /opt/etcd/data/member")
-    refusal = one_line(shown(cluster.failed_up()))
-    assert f"pause_after is 1, but {waiting[0]} would join with the configured release" in refusal
-    assert "previous `release` and `settings`" in refusal
+    cluster.up()
+    assert (cluster.output("waiting"), voters(machines)) == (waiting, list(NAMES))
+    assert etcdctl(machines, waiting[0], "endpoint status")[0]["Status"]["version"] == VERSION
 
     cluster.configure({"release": release(VERSION), "pause_after": 0})
     cluster.up()
