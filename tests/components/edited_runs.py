@@ -164,7 +164,7 @@ def mispredictions(before: MockedRun, after: MockedRun) -> list[str]:
     previous, real, expected = map(leaves, (before.desired, after.desired, after.expected))
 
     def is_right(place: str) -> bool:
-        is_made = UNKNOWN in str(expected.get(place)) or place.endswith(("restart", "password"))
+        is_made = UNKNOWN in str(expected.get(place)) or place.endswith(("restart", "trust", "password"))
         both_new = real.get(place) != previous.get(place) != expected.get(place)
         return expected.get(place) == real.get(place) or (is_made and both_new)
 

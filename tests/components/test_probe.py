@@ -79,7 +79,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
     monkeypatch.setattr(roster, "observe", observed)
-    monkeypatch.setattr(probe, "with_inspections", lambda seen, *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(probe, "with_inspections", lambda seen, *_, **__: asyncio.sleep(0, seen))
 
     async def up(*, rolled_out: bool) -> str:
         check = ClusterCheck(as_input(wanted), {}, stacks.recorded_state(), probe=True)

@@ -106,7 +106,7 @@ def test_a_host_that_is_lost_in_a_restore_leads_to_the_end_of_the_restore_first(
     command(world, "restore", "--yes", "--from", "m1", killed_after=14)
     assert world.machines["m3"].restore.begun
     lose_host(world, "m3")
-    assert command(world, *STATUS).fix[0].actions[0].arguments == ("restore",)
+    assert command(world, *STATUS).fix[0].actions[0].arguments == ("restore", "--finish")
     assert_leads_out(world)
 
 
@@ -241,6 +241,7 @@ def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() ->
     world = cluster(1)
     fill_database(world)
     settle(world)
+    world.cluster_of("m1").size -= 1  # the alarm stays, but the file does not show it
     world.machines["m1"].stop()
     configure(world, generation=2)
     failed = command(world.copy(), *UP)

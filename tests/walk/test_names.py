@@ -95,7 +95,7 @@ def test_certificates_keep_the_only_names_of_an_unreachable_client() -> None:
 
 def test_a_paused_change_gives_clients_only_the_names_that_work() -> None:
     world = cluster(clients=CLIENT_HOSTS)
-    configure(world, domain="a", quota=3, pause_after=1)
+    configure(world, domain="a", generation=2, quota=3, pause_after=1)
     assert "previous certificates: https://m1.a:2379, https://m3.a:2379" in succeed(world, *UP)
     assert names(world) == {"m2.a"}
 

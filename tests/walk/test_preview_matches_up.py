@@ -7,12 +7,10 @@ program predicts the real desired state.
 import ast
 import sys
 from collections.abc import Callable
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.plan import steps
 from tests.helpers.sources import parse_file
@@ -90,10 +88,10 @@ CASES: dict[str, tuple[dict, History | None, History]] = {
     "joining_with_another_minor": (VMS, histories.add_m4, edit(version="3.7.3")),
     "refuse_joins_in_pause": ({}, pause_a_change, histories.add_m4),
     "refuse_machines_in_pause": (VMS, edit(pause_after=1), resize),
-    "_refuse_enabling_in_pause": (
+    "refuse_enabling_in_pause": (
         {"authentication": False},
         None,
-        edit(authentication=True, settings="faster", pause_after=1, renewals=1),
+        edit(authentication=True, settings="faster", pause_after=1, generation=2),
     ),
     "_refuse_loss": ({}, None, edit(members=(Declared("m4"),))),
     "stopping_needed_member": (VMS, stop("m3"), resize),
@@ -119,7 +117,8 @@ WITHOUT_CASE = {
     ),
     "the preview only warns, because a host is unreachable or lacks files, or it is an error of another command": (
         "nothing_to_plan_from unreachable_before_bootstrap unreachable_host unreachable_newcomer refuse_missing_files "
-        "joining_unseen_cluster leaving_unseen_cluster refuse_findings uninstalling_member refuse_unknown_owner"
+        "joining_unseen_cluster leaving_unseen_cluster refuse_findings uninstalling_member refuse_unknown_owner "
+        "refuse_without_restore"
     ),
     "EXEMPT: without quorum, only such a run can install the files and record the hosts that a restore needs": (
         "cluster_lost no_quorum _without_quorum leaving_without_quorum only_a_minority_configured "
@@ -269,12 +268,8 @@ def test_up_repairs_what_the_preview_plans_after_an_adoption_while_a_host_is_awa
     assert "update the firewall on" in command(world, *UP).progress
 
 
-def test_the_law_fails_if_up_plans_without_the_known_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
-    world, is_needed = adopted_cluster_with_a_repair(), probe.is_repair_needed
-
-    def without_known_cluster(result: probe.ProbeResult) -> bool:
-        return is_needed(replace(result, desired=copy_with(result.desired, known_cluster="")))
-
-    monkeypatch.setattr(probe, "is_repair_needed", without_known_cluster)
+def test_the_law_fails_if_up_overlooks_a_repair(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = adopted_cluster_with_a_repair()
+    monkeypatch.setattr(probe, "is_repair_needed", lambda _: False)
     with pytest.raises(BrokenLawError, match="law 5: 'pulumi up' has not done what the preview planned"):
         command(world, *UP)

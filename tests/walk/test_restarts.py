@@ -119,7 +119,7 @@ def test_a_pause_holds_back_neither_the_revocation_nor_the_restarts_but_still_it
 
 def test_authentication_is_not_turned_on_while_a_pause_holds_back_the_certificates_of_the_tools() -> None:
     world = cluster()
-    configure(world, authentication=True, settings="faster", pause_after=1)
+    configure(world, authentication=True, generation=2, settings="faster", pause_after=1)
     assert "authentication cannot be turned on" in command(world, *UP).message
     assert_leads_out(world)
 

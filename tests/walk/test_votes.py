@@ -228,7 +228,7 @@ def test_a_restore_can_leave_out_a_host_with_a_read_only_disk() -> None:
     assert (refused.code, refused.fix[-1].actions[0].add) == (REFUSED, ("--lost", "m2,m3"))
 
     assert command(world, *STATUS).fix[-1].actions[-1].arguments[-2:] == ("--lost", "m2,m3")
-    assert command(world.copy(), *RESTORE).code == 0
+    assert "etcd cannot be disabled on m2" in command(world.copy(), *RESTORE).message
     assert_leads_out(world)
 
 

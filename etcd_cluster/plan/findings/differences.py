@@ -40,7 +40,7 @@ MISMATCH = "the cluster does not match the configuration"
 AFTER_BOOT = "a member does not survive a reboot"
 
 
-class Difference(NamedTuple):
+class ClusterDifference(NamedTuple):
     """One way in which the cluster is not as requested."""
 
     problem: str  # a short reason why the cluster needs attention
@@ -48,25 +48,25 @@ class Difference(NamedTuple):
     detail: str = ""
 
 
-TROUBLES: Mapping[Trouble, Difference] = {
-    "no_write": Difference("a write has failed", NO_RULE),
-    "revoked_keys": Difference("a revoked key still works", ONLY_ROLLOUTS_APPLY),
-    "open_watches": Difference(
+TROUBLES: Mapping[Trouble, ClusterDifference] = {
+    "no_write": ClusterDifference("a write has failed", NO_RULE),
+    "revoked_keys": ClusterDifference("a revoked key still works", ONLY_ROLLOUTS_APPLY),
+    "open_watches": ClusterDifference(
         "a client that lost access may have an open watch", ONLY_ROLLOUTS_APPLY
     ),
-    "disabled": Difference(AFTER_BOOT, ONLY_ROLLOUTS_APPLY),
-    "missed_change": Difference("a host has missed a change", ONLY_UP_INSTALLS),
-    "unfinished_destroy": Difference("a destroy is not finished", ONLY_UP_INSTALLS),
-    "client_port": Difference("a client port is closed", UP_TRIES_THE_CLIENTS),
-    "broken_link": Difference("a link is broken", ONLY_A_PERSON_REPAIRS),
-    "changed_files": Difference("files were changed on a host", ONLY_A_PERSON_REPAIRS),
-    "denied": Difference("etcd denies a certificate", ONLY_A_PERSON_REPAIRS),
-    "open_gateway": Difference("the gateway needs no password", ONLY_A_PERSON_REPAIRS),
-    "client_host": Difference("the host of a client has a problem", ONLY_A_PERSON_REPAIRS),
-    "not_checked": Difference("a check could not run", ONLY_A_PERSON_REPAIRS),
-    "unreadable_files": Difference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
-    "passing_mount": Difference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
-    "passing_rule": Difference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
+    "disabled": ClusterDifference(AFTER_BOOT, ONLY_ROLLOUTS_APPLY),
+    "missed_change": ClusterDifference("a host has missed a change", ONLY_UP_INSTALLS),
+    "unfinished_destroy": ClusterDifference("a destroy is not finished", ONLY_UP_INSTALLS),
+    "client_port": ClusterDifference("a client port is closed", UP_TRIES_THE_CLIENTS),
+    "broken_link": ClusterDifference("a link is broken", ONLY_A_PERSON_REPAIRS),
+    "changed_files": ClusterDifference("files were changed on a host", ONLY_A_PERSON_REPAIRS),
+    "denied": ClusterDifference("etcd denies a certificate", ONLY_A_PERSON_REPAIRS),
+    "open_gateway": ClusterDifference("the gateway needs no password", ONLY_A_PERSON_REPAIRS),
+    "client_host": ClusterDifference("the host of a client has a problem", ONLY_A_PERSON_REPAIRS),
+    "not_checked": ClusterDifference("a check could not run", ONLY_A_PERSON_REPAIRS),
+    "unreadable_files": ClusterDifference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
+    "passing_mount": ClusterDifference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
+    "passing_rule": ClusterDifference(AFTER_BOOT, ONLY_A_PERSON_REPAIRS),
 }
 
 
@@ -75,7 +75,7 @@ def find_differences(
     desired: Desired,
     issues: Mapping[str, HealthIssue],
     found: Iterable[ClusterFinding],
-) -> tuple[Difference, ...]:
+) -> tuple[ClusterDifference, ...]:
     """Return the differences in members, writes, keys, clients, backups, files and accounts."""
     troubles = [
         difference._replace(detail=finding.message)
@@ -88,7 +88,7 @@ def find_differences(
         *troubles,
         *_file_differences(observation, desired),
         *(
-            Difference(MISMATCH, ONLY_ROLLOUTS_APPLY, f"this is not done: {step.action}")
+            ClusterDifference(MISMATCH, ONLY_ROLLOUTS_APPLY, f"this is not done: {step.action}")
             for step in pending_account_changes(observation, desired)
         ),
     )
@@ -96,9 +96,11 @@ def find_differences(
 
 def _member_differences(
     observation: Observation, issues: Mapping[str, HealthIssue]
-) -> Iterator[Difference]:
+) -> Iterator[ClusterDifference]:
     if alarms := cluster_alarms(observation):
-        yield Difference("etcd reports an alarm", NO_RULE, f"etcd reports {'; '.join(alarms)}")
+        yield ClusterDifference(
+            "etcd reports an alarm", NO_RULE, f"etcd reports {'; '.join(alarms)}"
+        )
     unchecked = sorted(host.name for host in observation.unreachable if host.etcd_answers)
     if unhealthy := sorted(issues.keys() - unchecked):
         rule = ONLY_ROLLOUTS_APPLY
@@ -108,15 +110,15 @@ def _member_differences(
             rule = ONLY_A_PERSON_REPAIRS
         verb = "is" if len(unhealthy) == 1 else "are"
         detail = "; ".join(issues[name].headline for name in unhealthy)
-        yield Difference(f"{', '.join(unhealthy)} {verb} unhealthy", rule, detail)
+        yield ClusterDifference(f"{', '.join(unhealthy)} {verb} unhealthy", rule, detail)
     if unchecked:
-        yield Difference(f"{', '.join(unchecked)} cannot be checked", HOST_IS_DOWN)
+        yield ClusterDifference(f"{', '.join(unchecked)} cannot be checked", HOST_IS_DOWN)
 
 
-def _file_differences(observation: Observation, desired: Desired) -> Iterator[Difference]:
+def _file_differences(observation: Observation, desired: Desired) -> Iterator[ClusterDifference]:
     waiting = waiting_members(observation, desired)
     if waiting:
-        yield Difference(MISMATCH, PAUSED)
+        yield ClusterDifference(MISMATCH, PAUSED)
     if outdated := outdated_members(observation, held_back(observation, desired, waiting)):
         detail = f"these members do not run their configured files: {comma_list(outdated)}"
-        yield Difference(MISMATCH, ONLY_ROLLOUTS_APPLY, detail)
+        yield ClusterDifference(MISMATCH, ONLY_ROLLOUTS_APPLY, detail)

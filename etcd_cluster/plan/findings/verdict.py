@@ -8,7 +8,7 @@ from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.plan.findings.differences import (
     MISMATCH,
-    Difference,
+    ClusterDifference,
     Request,
     find_differences,
 )
@@ -34,7 +34,7 @@ class Verdict:
     issues: Mapping[str, HealthIssue]  # by member
     findings: tuple[ClusterFinding, ...]
     preview: Preview
-    differences: tuple[Difference, ...]
+    differences: tuple[ClusterDifference, ...]
 
     @property
     def problems(self) -> tuple[str, ...]:

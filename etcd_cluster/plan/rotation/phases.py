@@ -121,7 +121,7 @@ def _working_keys(now: Rotation) -> str:
 def _refuse_return_to_revoked(current: int, wanted: int) -> Refusal:
     problem = (
         f"{key_path(GENERATION_KEY)}: {wanted} is not possible, "
-        "because a run has revoked, or begun to revoke, the "
+        "because a run has begun to revoke the "
         f"certificates of generation {current - 1}. Members would accept a stolen key again."
     )
     note = (

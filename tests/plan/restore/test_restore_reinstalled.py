@@ -65,7 +65,10 @@ def test_reinstalled_hosts_are_left_out_whether_they_are_called_lost_or_not(lost
 def test_a_host_with_etcd_or_with_possible_data_is_never_left_out(m2: dict[str, object]) -> None:
     seen, desired = without_quorum(m2=m2)
     assert members(participants(seen, desired, ())) == ["m1", "m2", "m3"]
-    assert "so they are not lost" in str(participants(seen, desired, ("m2",)))
+    if m2.get("unmounted"):  # only the user can give up its disk
+        assert members(participants(seen, desired, ("m2",))) == ["m1", "m3"]
+    else:
+        assert "so they are not lost" in str(participants(seen, desired, ("m2",)))
 
 
 def test_an_unreachable_host_beside_a_reinstalled_one_still_has_to_be_named() -> None:
