@@ -74,8 +74,9 @@ def test_a_member_that_only_opens_connections_is_not_down(cluster: Stack, machin
     def vote() -> str:
         return next(member["vote"] for member in status(cluster)["members"] if member["name"] == name)
 
-    console.run(name, CLOSE_PORTS)
+    console.run(name, f"{CLOSE_PORTS}systemctl restart etcd")  # or it keeps writing to the connections that were reset
     try:
+        wait_until("it has joined", lambda: console.attempt(name, f"{ETCDCTL} get a").returncode == 0)
         assert vote() == "unknown"
         console.run(name, "systemctl stop etcd")
         assert vote() == "down"

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.engine.conftest import Machines
-from tests.engine.helpers.members import voters, wait_until
+from tests.engine.helpers.members import ETCDCTL, voters, wait_until
 from tests.engine.helpers.restores import RESTORE_COMMAND, restore, run_printed
 from tests.engine.helpers.screens import status
 from tests.engine.helpers.stack import Stack, kill_tree
@@ -70,7 +70,7 @@ def test_lost_hosts_whose_disks_work_again_form_no_second_cluster(cluster: Stack
         machines.run(name, f"{REPAIR_DISK}; systemctl start --no-block etcd")
     time.sleep(5)  # an election would be over by now
     assert [
-        machines.attempt(name, "etcdctl --command-timeout=1s get kept").returncode != 0 for name in ("m2", "m3")
+        machines.attempt(name, f"{ETCDCTL} --command-timeout=1s get kept").returncode != 0 for name in ("m2", "m3")
     ] == [True] * 2
     assert voters(machines) == ["m1"]
 

@@ -93,6 +93,6 @@ def test_history_has_the_runs_although_one_host_has_lost_it(paused: Stack, machi
         machines.run(name, "echo damaged >/opt/etcd/history")
     creation, pause, *_, defrag = json.loads(paused.operation("history", "--json").stdout)
     assert [one["result"] for one in (creation, pause, defrag)] == ["succeeded", "paused", "succeeded"]
-    assert (pause["command"], pause["edits"]) == ("pulumi up", ["pause_after", "settings.snapshot_count"])
+    assert (pause["command"], pause["edits"]) == ("pulumi up", ["settings.snapshot_count", "pause_after"])
     assert "a-new-password" not in machines.run("m1", "cat /opt/etcd/history")
     print(paused.operation("history").stdout)  # noqa: T201
