@@ -43,7 +43,7 @@ def revoked_in_this_run(change) -> str:
 
 
 # As in 0.9.0: a member whose host cannot be read counts as down, and the uninstall trusts earlier processes.
-NO_VOTES = {"observe.votes.judge_vote": lambda *_: "down"}
+NO_VOTES = {"observe.votes.judge_vote": lambda *_: "down", "observe.votes._is_down": lambda _: False}
 UNCHECKED_UNINSTALL = {"workflows.members.vacate.does_cluster_stay": lambda _: False}
 WITH_CLIENTS = {"clients": CLIENT_HOSTS}
 
@@ -222,7 +222,10 @@ CASES = {
     "a stopped member gets untested files without quorum": Case(
         events.a_bad_change_meets_stopped_members,
         0,
-        {"plan.rollout.down_members._needs_only_a_start": lambda *_: False},
+        {
+            "plan.rollout.down_members._needs_only_a_start": lambda *_: False,
+            "apply.rollout.roll.rollback_obstacle": lambda *_: "It keeps the new files.",
+        },
         "law 3: m. had files that work",
     ),
     "revoke_former is accepted without a new generation": Case(
