@@ -250,7 +250,7 @@ def damage_data(world: World, name: str) -> None:
 def test_the_advice_leads_out_if_a_member_breaks_when_only_some_vms_have_changed(size, hardware, fault) -> None:
     """Neither the change nor its revert can go on until that member is repaired."""
     interrupted = changed_only_on_m1(size, hardware)
-    for name in ALL:
+    for name in bound(quick=["m3"], full=ALL):
         world = interrupted.copy()
         fault(world, name)
         assert_leads_out(world)

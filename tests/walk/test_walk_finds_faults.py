@@ -263,7 +263,7 @@ CASES = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("fault", [*CASES][:: bound(quick=3, full=1)])
+@pytest.mark.parametrize("fault", [*CASES][:: bound(quick=7, full=1)])
 def test_the_walk_fails_without_the_repair_and_passes_with_it(fault: str) -> None:
     case = CASES[fault]
 

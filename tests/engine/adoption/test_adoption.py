@@ -12,6 +12,8 @@ from tests.engine.helpers.releases import release
 from tests.engine.helpers.stack import kill_up_at
 from tests.engine.helpers.writes import writing
 
+pytestmark = pytest.mark.soak
+
 MOST_FAILED = 6  # a write that is under way can fail when leadership moves
 
 
@@ -39,7 +41,6 @@ def test_a_cluster_by_hand_is_adopted_with_what_init_writes(machines: Machines, 
     stack.forget()
 
 
-@pytest.mark.soak
 def test_a_cluster_by_hand_is_adopted_from_init_to_its_own_certificates_and_the_next_release(
     machines: Machines, tmp_path: Path
 ) -> None:

@@ -11,6 +11,8 @@ from tests.engine.helpers.adoption_clusters import SHARED, shared_folder
 from tests.engine.helpers.members import named, plan, set_members
 from tests.engine.helpers.stack import PROJECT, Stack
 
+pytestmark = pytest.mark.soak
+
 DIRECTORY = "/etc/it's a $client"
 QUOTED = '"/etc/it\'s a \\$client"'
 HOSTS = ("m2", "m3")
@@ -121,12 +123,6 @@ def leave_the_files_on_hosts(machines: Machines, stack: Stack, client: dict) -> 
     assert [files(machines, host) for host in HOSTS] == [before, before]
 
 
-@pytest.mark.usefixtures("client")
-def test_a_client_follows_a_rotation(machines: Machines, stack: Stack) -> None:
-    rotate(machines, stack)
-
-
-@pytest.mark.soak
 def test_a_client_keeps_its_files_if_its_check_fails_and_follows_a_renewal_and_a_rotation(
     machines: Machines, stack: Stack, client: dict
 ) -> None:
@@ -134,7 +130,6 @@ def test_a_client_keeps_its_files_if_its_check_fails_and_follows_a_renewal_and_a
     rotate(machines, stack)
 
 
-@pytest.mark.soak
 def test_a_client_is_repaired_follows_new_members_and_keeps_its_files_in_the_end(
     machines: Machines, stack: Stack, client: dict
 ) -> None:

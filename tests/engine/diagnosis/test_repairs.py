@@ -29,6 +29,8 @@ from tests.walk.edges import simulated
 from tests.walk.etcd import settle
 from tests.walk.world import World
 
+pytestmark = pytest.mark.soak
+
 Fault = Callable[[Hosts, World], None]
 BROKEN = "the repair"  # the first moment. All others are steps
 LOGIN_FAULTS = (faults.keys_rejected, faults.sudo_rejected, faults.connections_closed_and_stopped, faults.host_slow)
@@ -48,7 +50,6 @@ FAULTS = (
     faults.host_lost,
     faults.quorum_lost,
 )
-IN_CI = (faults.quorum_lost,)
 OUTAGES = (faults.database_full, faults.quorum_lost)
 SYMPTOMS = {  # the headings of troubleshooting.md
     **dict.fromkeys(FAULTS, "A member does not start"),
@@ -125,9 +126,7 @@ def moments(steps: Path) -> dict[str, Observation]:
     return {moment: seen for moment, seen in recorded(steps).items() if not moment.startswith(NOT_COMPARED)}
 
 
-@pytest.mark.parametrize(
-    "fault", [one if one in IN_CI else pytest.param(one, marks=pytest.mark.soak) for one in FAULTS]
-)
+@pytest.mark.parametrize("fault", FAULTS)
 def test_the_advice_repairs_a_fault_and_the_model_has_the_same_facts(
     fault: Fault, site: Site, world: World, tmp_path: Path
 ) -> None:

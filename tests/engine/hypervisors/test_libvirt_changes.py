@@ -28,6 +28,8 @@ from tests.helpers import mirror
 from tests.helpers.blocks import printed_blocks
 from tests.helpers.wrapping import one_line
 
+pytestmark = pytest.mark.soak
+
 IMAGES = "/srv/Größe"
 SNAPSHOT = "snapshot-create-as $VM before --disk-only --atomic"
 EXTRA_DISK = ["vol-create-as default extra 1M", f"attach-disk $VM {IMAGES}/extra vdd --config"]
@@ -246,7 +248,6 @@ def record_as_member(user: Workstation) -> None:
     user.succeed("pulumi stack import --file member.json")
 
 
-@pytest.mark.soak
 def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: Vm) -> None:
     user = vm.user
     record_as_member(user)
@@ -268,7 +269,6 @@ def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: 
     assert "stay on local, and can contain keys and data of etcd" in one_line(user.run("pulumi preview").text)
 
 
-@pytest.mark.soak
 def test_runs_refuse_a_deleted_image_and_a_larger_disk_of_the_only_member_with_steps_that_work(vm: Vm) -> None:
     user = vm.user
     record_as_member(user)

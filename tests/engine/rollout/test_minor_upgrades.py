@@ -17,6 +17,8 @@ from tests.engine.helpers.writes import writing
 from tests.helpers.released import V0_3_0, checkout
 from tests.helpers.wrapping import one_line
 
+pytestmark = pytest.mark.soak
+
 ETCDCTL = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints)"
 STATUS = f"{ETCDCTL} endpoint status -w json"
 
@@ -158,12 +160,6 @@ def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, clust
     assert sorted(one["header"]["member_id"] for one in statuses(machines)) == sorted(before)
 
 
-def test_a_cluster_is_upgraded_while_clients_write(machines: Machines, tmp_path: Path) -> None:
-    with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
-        upgrade_to_3_6_after_a_snapshot(machines, cluster)
-
-
-@pytest.mark.soak
 def test_an_upgrade_pauses_and_goes_on_and_only_a_downgrade_undoes_it(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         pause_an_upgrade_after_the_first_member(machines, cluster)
@@ -176,7 +172,6 @@ def test_an_upgrade_pauses_and_goes_on_and_only_a_downgrade_undoes_it(machines: 
         assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
 
 
-@pytest.mark.soak
 def test_a_cluster_is_upgraded_twice_and_downgraded(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         refuse_to_skip_a_minor_version(machines, cluster)
@@ -188,7 +183,6 @@ def test_a_cluster_is_upgraded_twice_and_downgraded(machines: Machines, tmp_path
         finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)
 
 
-@pytest.mark.soak
 def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_again(
     machines: Machines, tmp_path: Path
 ) -> None:
@@ -214,7 +208,6 @@ def lose_a_member_that_waits_for_its_restart(machines: Machines, version: str) -
     machines.run(waiting_member(machines, version), "systemctl stop etcd && rm -r /opt/etcd/data/member")
 
 
-@pytest.mark.soak
 def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, LAST) as cluster:
         set_release(cluster, VERSION, downgrade="3.6")
@@ -232,7 +225,6 @@ def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machi
         assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
 
 
-@pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
 def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
     tmp_path_factory: pytest.TempPathFactory,
