@@ -11,6 +11,7 @@ from tests.walk.commands import STATUS, UP, command
 from tests.walk.configuration import Hardware
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, configure, killed_when, lose_host
+from tests.walk.refusals.case import User
 from tests.walk.world import World
 
 
@@ -35,6 +36,16 @@ def test_an_edit_that_needs_no_step_is_listed() -> None:
     configure(world, pause_after=1)
     command(world, *UP)
     assert (history(world)[-1]["edits"], history(world)[-1]["steps"]) == (["pause_after"], [])
+
+
+def test_only_the_run_that_needs_an_override_has_its_reason(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, user = cluster(), User(monkeypatch)
+    user.set("promotion.from", "staging")
+    user.set("promotion.override", "staging is not created yet")
+    configure(world, settings="faster")
+    assert command(world, *UP).code == 0
+    assert command(world, "restart", "m1").code == 0
+    assert [entry["override"] for entry in history(world)] == ["", "staging is not created yet", ""]
 
 
 def test_failed_and_killed_runs_are_listed() -> None:
