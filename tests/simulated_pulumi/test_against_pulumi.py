@@ -13,7 +13,7 @@ from tests.simulated_pulumi.stack import KILLED, Stack
 from tests.simulated_pulumi.state import PROVIDER
 from tests.toolchain import stack as real
 
-pytestmark = [pytest.mark.engine, pytest.mark.soak]
+pytestmark = pytest.mark.engine
 DEFAULT_PROVIDER = "::default"
 FIELDS = ("type", "custom", "inputs", "outputs", "parent", "protect", "deletedWith", "delete", "pendingReplacement")
 VERBS = {"create-replacement": "create", "delete-replaced": "delete"}
