@@ -91,10 +91,10 @@ def test_status_the_preview_and_up_show_the_evidence_once(symptom: str, monkeypa
 
 
 def test_a_refusal_has_the_evidence_and_nothing_repeats_it() -> None:
-    seen = changed(changed(HEALTHY, "m2", **SYMPTOMS["crashes"]), "m1", **SILENT, unit=WAITING)
     wanted = with_settings(DESIRED, "other")
-    configured = wanted.target("m2").file_set.id
-    seen = changed(seen, "m2", current=configured, last_good=configured)
+    configured = wanted.target("m2").file_set.id  # with other files, the plan would be to switch them
+    seen = changed(changed(HEALTHY, "m2", **SYMPTOMS["crashes"]), "m1", **SILENT, unit=WAITING)
+    seen = changed(seen, "m2", current=configured, running=configured, last_good=configured)
     status = build_status(changed(seen, "m3", **SILENT, unit=WAITING), wanted)
     assert CAUSE in status.preview.refusal
     assert status_table(status).count(CAUSE) == 1
