@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.history import read_history
+from etcd_cluster.plan.questions import hosts_of_other_stacks
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
@@ -87,6 +88,5 @@ def note_source(source: str) -> None:
 
 
 def _own_hosts(observation: Observation, desired: Desired) -> set[str]:
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    foreign = hosts_of_other_stacks(observation, desired)
     return observation.reached.keys() - foreign

@@ -40,7 +40,7 @@ from etcd_cluster.plan.ownership import (
     refuse_unusable_data,
     refuse_wrong_identity,
 )
-from etcd_cluster.plan.questions import is_checked, members_with_data
+from etcd_cluster.plan.questions import hosts_of_other_stacks, is_checked, members_with_data
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.plan.rollout.pausing import (
     held_back,
@@ -186,8 +186,7 @@ def refuse_hosts(observation: Observation, desired: Desired) -> Refusal | None:
 
 def refuse_foreign(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a host is in a cluster that this stack did not bootstrap."""
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    foreign = hosts_of_other_stacks(observation, desired)
     if not foreign:
         return refuse_unfinished_takeover(observation, desired)
     theirs = Observation(hosts=tuple(observation[name] for name in foreign))

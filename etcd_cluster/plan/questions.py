@@ -55,6 +55,12 @@ def read_only_members(observation: Observation) -> tuple[str, ...]:
     return names_of(host for host in observation.hosts if read_only_cause(host))
 
 
+def hosts_of_other_stacks(observation: Observation, desired: Desired) -> tuple[str, ...]:
+    """Return the hosts whose etcd is neither this stack's cluster nor one that it has restored."""
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    return observation.foreign_hosts(desired.token_prefix, *own_clusters)
+
+
 def unwritable_members(observation: Observation) -> tuple[str, ...]:
     """Return the members on whose hosts no file of this program can change. etcd may still run."""
     return names_of(host for host in observation.hosts if host.read_only == str(paths.ROOT))

@@ -19,6 +19,7 @@ from etcd_cluster.plan.findings.certificates import due_certificates, unfinished
 from etcd_cluster.plan.findings.missed_changes import missed_changes
 from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
+from etcd_cluster.plan.questions import hosts_of_other_stacks
 from etcd_cluster.state.alarms import cluster_alarms
 from etcd_cluster.state.causes import by_hand_on, read_journal_text
 from etcd_cluster.state.client_copies import expiry_warnings
@@ -34,10 +35,7 @@ from etcd_cluster.state.space import space_warnings
 def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
     """Return the cluster's warnings and notices, apart from health issues and planned steps."""
     # Hosts of another stack cause a refusal. Their problems are for that stack to report.
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    own = observation.without_inspections(
-        observation.foreign_hosts(desired.token_prefix, *own_clusters)
-    )
+    own = observation.without_inspections(hosts_of_other_stacks(observation, desired))
     return (
         *_destroy_findings(desired),
         *_write_findings(own),

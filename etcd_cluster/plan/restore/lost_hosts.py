@@ -8,6 +8,7 @@ from collections.abc import Collection
 from etcd_cluster.advice.actions import AGAIN, SwitchOff
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.questions import (
+    hosts_of_other_stacks,
     members_in_firewalls,
     names_of,
     quorum_of,
@@ -25,8 +26,7 @@ def plan_fence(observation: Observation, desired: Desired, token: str) -> Plan:
 
     A host on which that restore has begun cannot start with its previous data anyway.
     """
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    foreign = hosts_of_other_stacks(observation, desired)
     skipped = {*foreign, *unwritable_members(observation)}
     names = names_of(
         host

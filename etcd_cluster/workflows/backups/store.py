@@ -11,6 +11,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.plan.findings.missed_changes import outdated_hosts
+from etcd_cluster.plan.questions import hosts_of_other_stacks
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
 from etcd_cluster.state.backups.store_causes import split_advice
@@ -57,8 +58,7 @@ def _without_foreign_backups(observation: Observation, desired: Desired) -> Obse
     Their scripts back up another cluster. If no host has a member of this stack, nothing is
     removed: the hosts may have the cluster of a lost stack, which this one is to replace.
     """
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    foreign = hosts_of_other_stacks(observation, desired)
     if not observation.identities.keys() - set(foreign):
         return observation
     return observation.with_hosts(*(copy_with(observation[name], backups=None) for name in foreign))
