@@ -15,7 +15,7 @@ from etcd_cluster.config.types import (
     Text,
     WebUrl,
     pattern_check,
-    with_last_newline,
+    with_clean_lines,
 )
 
 HOST = r"[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]"
@@ -86,7 +86,7 @@ def parse_credentials(written: SecretStr) -> SecretStr:
     text = written.get_secret_value()
     if not PEM_KEY.search(text):
         text = text.strip().replace("\r\n", "\n")
-    return with_last_newline(SecretStr(text))
+    return with_clean_lines(SecretStr(text))
 
 
 def parse_password(written: SecretStr) -> SecretStr:

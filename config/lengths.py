@@ -10,6 +10,8 @@ LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a toke
 LONGEST_PATH = 4096  # PATH_MAX on Linux
 LONGEST_BUNDLE = 1_048_576  # enough for all CAs that a distribution trusts
 MOST_ENTRIES = 1000  # of a list or a mapping
+MOST_LEVELS = 20  # of nested mappings and lists
+MOST_GATEWAY_CLIENTS = 100  # each run tries their passwords, and etcd hashes each for 0.1 s
 MOST_CLIENTS = 500  # each one has four resources, which every run registers
 CLIENTS = {("clients",), ("certificates", "clients")}
 LONGEST = {  # by the last part of the key
@@ -24,6 +26,21 @@ LONGEST = {  # by the last part of the key
     "store": LONGEST_PATH,
     "ca": LONGEST_BUNDLE,
 }
+
+
+def depth_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
+    """Yield an error for each top-level key whose value is nested too deeply to be read."""
+    for key, value in raw.items():
+        if _is_deeper(value, MOST_LEVELS):
+            problem = "has too many levels of mappings and lists"
+            yield _violation(key[:LONGEST_VALUE], problem, MOST_LEVELS)
+
+
+def _is_deeper(value: object, levels: int) -> bool:
+    if not isinstance(value, Mapping | list):
+        return False
+    entries = value.values() if isinstance(value, Mapping) else value
+    return not levels or any(_is_deeper(entry, levels - 1) for entry in entries)
 
 
 def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:

@@ -16,7 +16,7 @@ from etcd_cluster.config.command_line import (
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.files import Files, LocalFiles, published_checksum_of
 from etcd_cluster.config.hosts import Image
-from etcd_cluster.config.lengths import length_violations
+from etcd_cluster.config.lengths import depth_violations, length_violations
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import Draft, parse_draft
 from etcd_cluster.config.release import ReleaseSource
@@ -72,6 +72,8 @@ def parse(
     from the stack file, `arguments_of` names that component in errors. `secrets` lists the
     top-level keys that are encrypted.
     """
+    if violations := list(depth_violations(raw)):
+        raise _config_error(stack, arguments_of, violations)
     raw = normalize_mapping(raw, Configuration)
     files = files or LocalFiles()
     secrets = frozenset(secrets)

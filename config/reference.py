@@ -18,6 +18,8 @@ from etcd_cluster.config.lengths import (
     LONGEST_TEXT,
     MOST_CLIENTS,
     MOST_ENTRIES,
+    MOST_GATEWAY_CLIENTS,
+    MOST_LEVELS,
 )
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration
@@ -62,6 +64,7 @@ The values of these keys have different limits:
 {others}
 
 `clients` and `certificates.clients` can have at most {clients:,} entries each.
+At most {gateway} clients can have `gateway: true`. Values can be nested {levels} levels deep.
 `client_networks`, `metrics_networks` and all other lists and mappings can have at most {entries:,}.
 
 If a limit is exceeded, other errors are reported only after you have fixed it.
@@ -119,6 +122,8 @@ def _length_limits() -> str:
         key=LONGEST_KEY,
         others="\n".join(lines),
         clients=MOST_CLIENTS,
+        gateway=MOST_GATEWAY_CLIENTS,
+        levels=MOST_LEVELS,
         entries=MOST_ENTRIES,
     )
 

@@ -83,9 +83,14 @@ def decode_secret(secret: SecretStr) -> SecretStr:
     return SecretStr(text)
 
 
-def with_last_newline(key: SecretStr) -> SecretStr:
-    """Restore the trailing newline, which OpenSSH needs and `pulumi config set` removes."""
-    return SecretStr(key.get_secret_value().rstrip("\n") + "\n")
+def with_clean_lines(key: SecretStr) -> SecretStr:
+    """Return a private key without blanks around its lines, and with LF in place of a single CR.
+
+    Also restore the trailing newline, which OpenSSH needs and `pulumi config set` removes.
+    """
+    text = re.sub(r"\r(?!\n)", "\n", key.get_secret_value().rstrip("\n") + "\n")
+    lines = re.split(r"(\r?\n)", text)
+    return SecretStr("".join(line.strip(" \t") for line in lines))
 
 
 def parse_port(port: int) -> int:
@@ -174,5 +179,5 @@ WebUrl = Annotated[  # http is as safe as https, because every download has a ch
 HostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key")]
 SshHostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key", advice=HOST_KEY_HELP)]
 Secret = Annotated[SecretStr, AfterValidator(decode_secret), Kind("secret text")]
-PrivateKey = Annotated[Secret, AfterValidator(with_last_newline)]  # asyncssh and Go accept CRLF
+PrivateKey = Annotated[Secret, AfterValidator(with_clean_lines)]  # asyncssh and Go accept CRLF
 Port = Annotated[int, AfterValidator(parse_port), Kind("port")]

@@ -4,6 +4,8 @@ import bz2
 import lzma
 from pathlib import Path
 
+from etcd_cluster.local import memory
+
 DEBIAN = b"!<arch>\n"
 DEBIAN_HEADER = 60  # bytes before each part of a package
 DEBIAN_DATA = (b"data.tar", b"data.tar.gz", b"data.tar.xz", b"data.tar.bz2")
@@ -27,9 +29,12 @@ def unpacked_content(file: Path) -> bytes | None:
 
 def _decompress(packed: bytes) -> bytes:
     try:
-        if packed.startswith(BZIP2):
-            return bz2.decompress(packed)
-        return lzma.decompress(packed) if packed.startswith(XZ) else packed
+        with memory.limited_memory():
+            if packed.startswith(BZIP2):
+                return bz2.decompress(packed)
+            return lzma.decompress(packed) if packed.startswith(XZ) else packed
+    except MemoryError:
+        raise ValueError(memory.TOO_MUCH) from None
     except (OSError, lzma.LZMAError) as error:
         raise ValueError(str(error)) from None
 

@@ -19,6 +19,7 @@ from etcd_cluster.advice.actions import (
 )
 from etcd_cluster.advice.fixes import fix_option, revoke_option
 from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.decoding import read_user_file
 from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
@@ -172,7 +173,7 @@ def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> P
 
 def _read_answer(path: Path) -> bytes | None:
     try:
-        return path.read_bytes()
+        return read_user_file(path)
     except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as error:

@@ -17,6 +17,7 @@ KEY_HEADER = "-----BEGIN"
 # With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"
 # and the name of the cipher, which is "none" without a passphrase.
 HAS_PASSPHRASE = re.compile("ENCRYPTED|b3BlbnNzaC1rZXktdjEA(?!AAAABG5vbmU)")
+WITHOUT_LAST_LINE = re.compile(r"\s*-----BEGIN [A-Z ]*PRIVATE KEY-----(?!.*\n-----END )", re.DOTALL)
 PUBLIC_KEY = re.compile(r"\s*(\S+ AAAA|-+ ?BEGIN [A-Z2 ]*(PUBLIC KEY|CERTIFICATE))")
 FIDO_ALGORITHM = re.compile(rb"sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com")
 
@@ -138,6 +139,10 @@ def check_usable_key(
     elif HAS_PASSPHRASE.search(text):
         problem = "has a passphrase, and this program never asks for one"
         fix = f"{other_fix}set a copy of the key without a passphrase"
+    elif WITHOUT_LAST_LINE.match(text):
+        problem = "is not a complete private key: its line breaks or its last line are missing"
+        fix = "set the content of the key file"
+        commands = (set_secret,)
     else:
         return
     yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix, commands=commands)

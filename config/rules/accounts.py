@@ -7,6 +7,7 @@ from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.errors import HIDDEN, Violation
+from etcd_cluster.config.lengths import MOST_GATEWAY_CLIENTS
 from etcd_cluster.config.namespace import key_path, set_secret_command
 from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
@@ -91,6 +92,18 @@ def check_gateway(draft: Draft) -> Iterator[Violation]:
             yield _violation(name, "gateway", problem, fix)
 
 
+def check_gateway_count(draft: Draft) -> Iterator[Violation]:
+    """Check that few enough clients have a password for a run to try each one."""
+    count = sum(client.gateway for client in valid_entries(draft.clients, "gateway").values())
+    if count > MOST_GATEWAY_CLIENTS:
+        yield Violation(
+            key="clients",
+            value=None,
+            problem=f"has {count} clients with `gateway: true`",
+            fix=f"write at most {MOST_GATEWAY_CLIENTS}",
+        )
+
+
 def check_passwords(draft: Draft) -> Iterator[Violation]:
     """Check that only gateway clients have a password, and that it is stored as a secret."""
     for name, client in valid_entries(draft.clients, "password", "gateway").items():
@@ -126,6 +139,7 @@ RULES = (
     check_client_names,
     check_distinct_clients,
     check_gateway,
+    check_gateway_count,
     check_passwords,
 )
 

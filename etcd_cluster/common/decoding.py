@@ -4,9 +4,11 @@ Editors and shells on Windows write a byte order mark (BOM), CRLF or UTF-16.
 """
 
 import codecs
+import errno
 import json
 from pathlib import Path
 
+LARGEST_FILE = 64 << 20  # bytes. A file of settings, keys or checksums is far smaller
 BOM = "\ufeff"
 UNDECODABLE = "\ufffd"  # replaces a byte that is not valid in the encoding, in Pulumi too
 # With these encodings, a BOM is a character of the text.
@@ -33,9 +35,18 @@ def decode_text(data: bytes) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
+def read_user_file(path: Path) -> bytes:
+    """Return the content of a user's file, or raise OSError, also if it exceeds LARGEST_FILE."""
+    with path.open("rb") as file:
+        data = file.read(LARGEST_FILE + 1)
+    if len(data) > LARGEST_FILE:
+        raise OSError(errno.EFBIG, f"it is larger than {LARGEST_FILE >> 20} MiB", str(path))
+    return data
+
+
 def read_user_text(path: Path) -> str:
     """Return the content of a user's text file, as `decode_text` does, or raise OSError."""
-    return decode_text(path.read_bytes())
+    return decode_text(read_user_file(path))
 
 
 def restore_text(value: str) -> str:

@@ -13,7 +13,7 @@ from etcd_cluster.config.load import load_spec
 from etcd_cluster.config.parse import decode_value
 from tests.config.fixtures import HERE, base, read
 
-SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n"
+SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n"
 
 
 @pytest.fixture(autouse=True)

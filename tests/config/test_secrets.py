@@ -111,6 +111,12 @@ def test_a_secret_that_worked_in_0_7_0_keeps_its_text(key: str, content: bytes, 
     assert parsed(key, content, others) == (recorded or content.decode())
 
 
+@pytest.mark.parametrize("line_end", ["\r", " \n", "\t \r", "\n    "])
+@pytest.mark.parametrize(("key", "others"), [("ssh.private_key", {}), ("backup.credentials", SFTP)])
+def test_a_private_key_with_other_line_ends_is_the_same_key(key: str, others: dict, line_end: str) -> None:
+    assert parsed(key, OPENSSH_KEY.replace("\n", line_end).encode(), others).rstrip() == OPENSSH_KEY.rstrip()
+
+
 @pytest.mark.needs("ssh-keygen")
 @pytest.mark.parametrize("clean", [OPENSSH_KEY, PEM_KEY], ids=["OpenSSH", "PEM"])
 def test_openssh_reads_the_key_of_an_sftp_store_in_every_saved_form(tmp_path: Path, clean: str) -> None:
@@ -131,8 +137,10 @@ def test_openssh_reads_the_key_of_an_sftp_store_in_every_saved_form(tmp_path: Pa
         ("ssh.private_key", KEY.export_public_key("rfc4716"), {}, "is a public key"),
         ("ssh.private_key", CERTIFICATE.encode(), {}, "or a certificate"),
         ("backup.credentials", b"PuTTY-User-Key-File-3: ssh-ed25519\r\n", SFTP, "is a key in PuTTY's format"),
+        ("ssh.private_key", OPENSSH_KEY.replace("\n", " ").encode(), {}, "is not a complete private key"),
+        ("backup.credentials", OPENSSH_KEY[:200].encode(), SFTP, "is not a complete private key"),
     ],
-    ids=["latin-1", "public", "public PEM", "public RFC 4716", "certificate", "PuTTY"],
+    ids=["latin-1", "public", "public PEM", "public RFC 4716", "certificate", "PuTTY", "one line", "cut"],
 )
 def test_a_value_that_cannot_be_used_gets_its_reason(key: str, content: bytes, others: dict, reason: str) -> None:
     with pytest.raises(InvalidConfigError, match=reason):

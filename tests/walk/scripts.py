@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import Fault
+from etcd_cluster.snapshot import bbolt
 from etcd_cluster.ssh.script import CHANGED, Script
 from etcd_cluster.state.desired import FileSet
 from etcd_cluster.state.rejections import OWN_TEST
@@ -76,7 +77,8 @@ DATA = "/opt/etcd/data"
 
 def save_snapshot(world: World, data: Data) -> bytes:
     """The content of a snapshot file. The same data give the same file."""
-    pages = repr((data.cluster, data.minor, sorted(data.writes), data.users.changes)).encode().ljust(4096)
+    facts = repr((data.cluster, data.minor, sorted(data.writes), data.users.changes)).encode()
+    pages = (bytes(bbolt.PAGE.size) + bbolt.MAGIC.to_bytes(4, "little") + facts).ljust(4096)
     content = pages + hashlib.sha256(pages).digest()
     world.snapshots[hashlib.sha256(content).hexdigest()] = data
     return content

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
-from etcd_cluster.common.decoding import read_user_text
+from etcd_cluster.common.decoding import decode_text
 from etcd_cluster.stack import recovery_files
 from etcd_cluster.state.keys import KeyWrite
 
@@ -107,7 +107,7 @@ def _whole_lines(path: Path) -> Iterator[Any]:
 
     Such a line remains if the process was killed, but then its write was never sent to etcd.
     """
-    yield from map(json.loads, read_user_text(path).split("\n")[:-1])
+    yield from map(json.loads, decode_text(path.read_bytes()).split("\n")[:-1])
 
 
 def _text(data: bytes) -> str:

@@ -14,6 +14,7 @@ from functools import partial
 from typing import IO, Any, NamedTuple, cast
 
 from etcd_cluster.common.decoding import MALFORMED
+from etcd_cluster.local.memory import UNPACKING, limited_memory
 from etcd_cluster.snapshot.pages import is_database
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
@@ -26,6 +27,7 @@ MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
 ZSTD_SKIPPABLE = tuple(bytes([first]) + b"\x2a\x4d\x18" for first in range(0x50, 0x60))
 # By default, zstd rejects the windows of more than 128 MiB that `zstd --long` writes.
 ZSTD_LONG: dict[int, int] = {zstd.DecompressionParameter.window_log_max: 31}
+ZSTD_WINDOW = 1 << 31
 # Offset and magic bytes. tar is first, because it starts with a file name that could match others.
 SIGNATURES: dict[str, tuple[int, bytes | tuple[bytes, ...]]] = {
     "tar": (257, b"ustar"),
@@ -85,7 +87,8 @@ def names_text(names: Sequence[str]) -> str:
 def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterator[Unpacked]:
     """Yield the decompressed content of a file, or the only snapshot in an archive.
 
-    A damaged file raises one of FAULTS. `layers` limits how deeply nested files are searched.
+    A damaged file raises one of FAULTS, and a file that needs too much memory raises MemoryError.
+    `layers` limits how deeply nested files are searched.
     """
     archives = {"tar": _list_tar, "zip": _list_zip}
     streams: dict[str, Callable[[IO[bytes]], Any]] = {
@@ -96,10 +99,11 @@ def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterat
     }
     file.seek(0)
     if kind in streams:
-        with streams[kind](file) as content:
+        window = ZSTD_WINDOW if kind == "zstd" else 0
+        with limited_memory(UNPACKING + window), streams[kind](file) as content:
             yield Unpacked(content)
         return
-    with archives[kind](file) as files:
+    with limited_memory(), archives[kind](file) as files:
         name, opener = _find_snapshot(files, layers)
         with opener() as content:
             yield Unpacked(content, name, tuple(other for other, _ in files if other != name))

@@ -18,6 +18,7 @@ from etcd_cluster.advice.errors import InvalidInputError, OperationError, Refusa
 from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.etcd import paths
+from etcd_cluster.local import memory
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.snapshot.pages import DamagedError, check_pages, is_database
 from etcd_cluster.workflows.restore import packings
@@ -51,9 +52,11 @@ def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) ->
         with ExitStack() as files:
             original = files.enter_context(path.open("rb", buffering=0))
             content = _unpack_file(original, path, limit, files)
-            lacks_checksum = not _has_checksum_length(content) and is_database(
-                _first_bytes(content)
-            )
+            if not is_database(_first_bytes(content)):
+                raise _unknown_content_error(f"{path} is not a snapshot of etcd.")
+            if _length(content) > limit.free:
+                raise _too_large_refusal(path, limit)
+            lacks_checksum = not _has_checksum_length(content)
             if lacks_checksum:
                 content = _copy_with_checksum(content, path, files, allowed=no_checksum)
             sha256 = _check_snapshot(content, path)
@@ -80,6 +83,9 @@ def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack
                 if inner.name:
                     print_progress(_choice_text(inner))
                 file = _write_temporary_file(_read_within_limit(inner.content, path, limit), files)
+        except MemoryError:
+            problem = f"{path} is not unpacked, because {memory.TOO_MUCH}."
+            raise InvalidInputError(problem, _unpack_by_hand()) from None
         except packings.UnsupportedPackingError as error:
             problem = f"{path} cannot be unpacked: {error}."
             raise InvalidInputError(problem, _unpack_by_hand()) from None
@@ -112,7 +118,7 @@ def _read_within_limit(inner: IO[bytes], path: Path, limit: SizeLimit) -> Iterat
 
 
 def _too_large_refusal(path: Path, limit: SizeLimit) -> RefusalError:
-    problem = f"{path} has more than {size_text(limit.free)} when it is unpacked"
+    problem = f"the content of {path} is larger than {size_text(limit.free)}"
     if not limit.member:
         return RefusalError(f"{problem}.", _unpack_by_hand())
     return RefusalError(
@@ -173,9 +179,7 @@ def _check_snapshot(file: IO[bytes], path: Path) -> str:
             digest.update(checksum)
             return digest.hexdigest()
     problem = f"{path} is not a complete snapshot: its checksum is wrong or missing."
-    if is_database(_first_bytes(file)):
-        raise InvalidInputError(problem, *_damage_fix())
-    raise _unknown_content_error(problem)
+    raise InvalidInputError(problem, *_damage_fix())
 
 
 def _unknown_content_error(problem: str) -> InvalidInputError:

@@ -16,7 +16,7 @@ _parents: list[SimpleNamespace] = []  # of the process that runs now
 
 def this_process() -> SimpleNamespace:
     """Stand in for `psutil.Process`."""
-    return SimpleNamespace(parents=lambda: _parents)
+    return SimpleNamespace(parents=lambda: _parents, memory_info=lambda: SimpleNamespace(vms=1 << 40))
 
 
 @contextmanager

@@ -104,7 +104,7 @@ def test_a_snapshot_that_was_damaged_before_it_was_packed_is_refused(pack: Calla
 
 @pytest.mark.parametrize("pack", PACKINGS)
 def test_unpacking_stops_at_the_free_space_of_the_hosts(pack: Callable[[bytes], bytes]) -> None:
-    with pytest.raises(RefusalError, match="more than 1 MiB when it is unpacked, and the host of m2") as error:
+    with pytest.raises(RefusalError, match="is larger than 1 MiB, and the host of m2") as error:
         read(pack(PAGES + bytes(3 << 20)), SizeLimit(1 << 20, "m2"))
     assert error.value.fix[0].actions[0] == FreeSpace(member="m2", path="/opt/etcd/data")
 
@@ -237,6 +237,6 @@ def test_keys_in_a_wrong_order_are_found(copied: Copied) -> None:
 
 
 def test_unpacking_stops_at_the_general_limit_without_blaming_a_host() -> None:
-    with pytest.raises(RefusalError, match=r"more than 1 MiB when it is unpacked\.") as error:
+    with pytest.raises(RefusalError, match=r"is larger than 1 MiB\.") as error:
         read(gzip.compress(PAGES + bytes(3 << 20)), SizeLimit(1 << 20))
     assert not [action for option in error.value.fix for action in option.actions if isinstance(action, FreeSpace)]

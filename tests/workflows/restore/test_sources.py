@@ -9,12 +9,14 @@ import pytest
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.snapshot import bbolt
 from etcd_cluster.state.backups.reports import Backup, HostBackups
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.workflows.restore import sources
 from etcd_cluster.workflows.restore.sources import SnapshotSource
 from tests.helpers.generated_observations import confirmed
 
+PAGES_START = bytes(bbolt.PAGE.size) + bbolt.MAGIC.to_bytes(4, "little")
 NOW = datetime(2026, 12, 23, 6, tzinfo=UTC)
 BACKUPS = [
     Backup.model_validate({"id": one, "time": f"2026-12-2{day}T06:00:00Z", "member": "m2", "sha256": one})
@@ -48,7 +50,7 @@ def chosen(asked: str, **facts: object) -> SnapshotSource:
 
 def saved(name: str) -> Path:
     """A file like those of `etcdctl snapshot save`."""
-    data = bytes(4096)
+    data = PAGES_START.ljust(4096, b"\0")
     Path(name).write_bytes(data + hashlib.sha256(data).digest())
     return Path(name)
 
@@ -145,9 +147,9 @@ def test_a_file_with_the_name_of_a_backup_needs_a_path() -> None:
 
 
 @pytest.mark.parametrize("damage", [b"", b"hello\n", bytes(4096), bytes(4096 + 32), bytes(100)])
-def test_a_file_without_a_right_checksum_is_refused(damage: bytes) -> None:
+def test_a_file_without_a_database_is_refused(damage: bytes) -> None:
     Path("x.db").write_bytes(damage)
-    with pytest.raises(InvalidInputError, match=r"^x\.db is not a complete snapshot: its checksum is wrong or missing"):
+    with pytest.raises(InvalidInputError, match=r"^x\.db is not a snapshot of etcd"):
         chosen("x.db")
 
 
