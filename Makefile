@@ -130,7 +130,7 @@ soak-scenarios: venv ## run the tests that are too long for CI, and have not pas
 	BOUNDS=full $(PYTEST) -n 2 $$part -m "slow and not engine and not vm" || code=1; \
 	$(PYTEST) $$part -m "soak and not engine" && exit $$code
 
-ONLY ?= dev hosts roll large restore keys members machines
+ONLY ?= dev hosts roll large restore keys members clients machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks; restore includes leases
 	code=0; for name in $(patsubst restore,restore leases,$(ONLY)); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 

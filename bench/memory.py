@@ -1,5 +1,6 @@
-"""Measures the memory of Pulumi's engine and its plugins while a command runs."""
+"""Measures the memory of Pulumi and the CPU time of this program while a command runs."""
 
+import os
 import threading
 from pathlib import Path
 from types import TracebackType
@@ -15,6 +16,7 @@ class Peak:
     def __init__(self, pid: int) -> None:
         self.pid = pid
         self.mib = 0
+        self._own_ticks: dict[int, int] = {}
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._watch)
 
@@ -31,10 +33,19 @@ class Peak:
         self._over.set()
         self._thread.join()
 
+    @property
+    def own_cpu(self) -> float:
+        """The CPU seconds of the Python processes."""
+        return sum(self._own_ticks.values()) / os.sysconf("SC_CLK_TCK")
+
     def _watch(self) -> None:
         while not self._over.wait(PAUSE):
-            processes = filter(_is_engine_or_plugin, _process_tree(self.pid))
-            self.mib = max(self.mib, sum(map(_resident_mib, processes)))
+            tree = _process_tree(self.pid)
+            self.mib = max(self.mib, sum(map(_resident_mib, filter(_is_engine_or_plugin, tree))))
+            for pid in tree:
+                name, _, rest = _read(Path(f"/proc/{pid}/stat")).rpartition(")")
+                if name.partition("(")[2].startswith(("python", "etcd-cluster")):
+                    self._own_ticks[pid] = sum(map(int, rest.split()[11:13]))
 
 
 def _process_tree(root: int) -> list[int]:

@@ -1,13 +1,14 @@
 """Deletes the locks and leader keys that a restored snapshot has brought back."""
 
-from base64 import b64decode, b64encode
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from urllib.parse import urlsplit
+from contextlib import suppress
 
-from etcd_cluster.common.grpc_batch import decode_answers, encode_calls
-from etcd_cluster.common.protobuf import message_fields, number_field
+from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.common.grpc_batch import Call
+from etcd_cluster.common.protobuf import bytes_in, message_fields, number_field
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.restore.patroni import role_keys
+from etcd_cluster.ssh.grpc_calls import call_all
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.restores import LONGEST_LOCK, SnapshotClients
@@ -17,7 +18,7 @@ LEASES_PER_CONNECTION = 1000  # etcd takes a second to close each
 GRANTED_TTL, KEYS = 4, 5  # fields of LeaseTimeToLiveResponse
 KEYS_PER_REQUEST = 2000  # etcd holds their values in memory while it answers
 
-Call = Callable[[str, Mapping[str, bytes]], Awaitable[dict[str, bytes]]]  # messages, by lease
+CallAll = Callable[[str, Mapping[str, bytes]], Awaitable[dict[str, bytes]]]  # messages, by lease
 
 
 async def delete_stale_locks(
@@ -33,10 +34,11 @@ async def delete_stale_locks(
         return await hosts.run(name, Script(script, {"ENDPOINT": endpoint, **values}), seconds)
 
     async def call(method: str, messages: Mapping[str, bytes]) -> dict[str, bytes]:
-        requests = encode_calls(f"/etcdserverpb.Lease/{method}", list(messages.values()))
-        values = {"ADDRESS": urlsplit(endpoint).netloc, "REQUESTS": b64encode(requests).decode()}
-        answers = decode_answers(b64decode(await run("send_requests", **values)))
-        return {lease: answers[index] for index, lease in enumerate(messages) if index in answers}
+        calls = {lease: Call(f"Lease/{method}", message) for lease, message in messages.items()}
+        with suppress(ScriptError):  # etcdctl repeats what has failed, and reports the error
+            answers = await call_all(name, endpoint, calls, hosts, seconds, changes=True)
+            return {lease: one.message for lease, one in answers.items() if not one.error}
+        return {}
 
     rules = {"SPARED": "\n".join(clients.kubernetes), "LONGEST": str(LONGEST_LOCK)}
     await run("end_locks", KEYS="\n".join(role_keys(clients.patroni)), LEASES="", **rules)
@@ -59,13 +61,13 @@ def _with_progress(leases: Sequence[str], size: int) -> Iterator[Sequence[str]]:
 
 
 async def _revoke_together(
-    leases: Sequence[str], clients: SnapshotClients, call: Call
+    leases: Sequence[str], clients: SnapshotClients, call: CallAll
 ) -> list[str]:
     """Revoke the leases that are locks, and return those for which a request has failed."""
     with_keys = number_field(2, 1)
     described = await call("LeaseTimeToLive", {one: _id_field(one) + with_keys for one in leases})
     locks = {one: _id_field(one) for one in described if _is_lock(described[one], clients)}
-    revoked = await call("LeaseRevoke", locks) if locks else {}
+    revoked = await call("LeaseRevoke", locks)
     return [one for one in leases if one not in described or (one in locks and one not in revoked)]
 
 
@@ -75,8 +77,7 @@ def _id_field(lease: str) -> bytes:
 
 def _is_lock(description: bytes, clients: SnapshotClients) -> bool:
     """Return whether the described lease must be revoked. end_locks.sh has the same rule."""
-    fields = list(message_fields(description))
-    keys = [key for number, key in fields if number == KEYS and isinstance(key, bytes)]
+    keys = bytes_in(description, KEYS)
     spared = tuple(prefix.encode() for prefix in clients.kubernetes)
-    is_short = int(dict(fields).get(GRANTED_TTL, 0)) <= LONGEST_LOCK
+    is_short = int(dict(message_fields(description)).get(GRANTED_TTL, 0)) <= LONGEST_LOCK
     return is_short and bool(keys) and not any(key.startswith(spared) for key in keys)

@@ -33,6 +33,21 @@ def message_fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
 
 
 def number_field(field: int, number: int) -> bytes:
-    """Return a message with one int64 field. It always takes ten bytes, which parsers accept."""
-    groups = [(number % (1 << 64)) >> shift & 0x7F for shift in range(0, 64, 7)]
-    return bytes([field * 8 + NUMBER, *(group | 0x80 for group in groups[:-1]), groups[-1]])
+    """Return a message with one int64 field."""
+    return bytes([field * 8 + NUMBER]) + _varint(number % (1 << 64))
+
+
+def bytes_field(field: int, content: bytes) -> bytes:
+    """Return a message with one field for a string or for bytes."""
+    return bytes([field * 8 + WITH_LENGTH]) + _varint(len(content)) + content
+
+
+def bytes_in(message: bytes, field: int) -> list[bytes]:
+    """Return the contents of a field for strings, bytes or messages, which can be repeated."""
+    fields = message_fields(message)
+    return [content for number, content in fields if number == field and isinstance(content, bytes)]
+
+
+def _varint(number: int) -> bytes:
+    groups = [number >> shift & 0x7F for shift in range(0, number.bit_length() or 1, 7)]
+    return bytes([*(group | 0x80 for group in groups[:-1]), groups[-1]])

@@ -32,6 +32,8 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 
 WRONG_LOGIN = "authentication failed"
 NO_PASSWORD = "for no password user"  # noqa: S105  in that error
+FEW = 24  # users and roles. etcdctl reads so many in the second that one connection takes
+UNREAD = "\nunread "
 
 
 async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
@@ -54,6 +56,12 @@ async def read_accounts(
     for host in sorted(observation.hosts_with_quorum, key=lambda host: host.former is not None):
         try:
             printed = await hosts.run(host.name, _script(host, desired), desired.limits.observe)
+            if UNREAD in printed:
+                from etcd_cluster.observe import many_accounts  # noqa: PLC0415  slow to import
+
+                printed = await many_accounts.with_unread_accounts(
+                    printed, host.name, desired, hosts
+                )
         except (UnreachableError, ScriptError) as error:
             return ObservedAccounts(through=host.name, complaint=str(error))
         observed = parse_accounts(host.name, printed, desired)
@@ -108,7 +116,7 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
     if host.former is None or host.former.process.starter == "stack":
         endpoint = desired.member(host.name).loopback_client_url
         values = {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds), "LOGINS": logins}
-        return Script("accounts", {**values, "TEST_KEY": TEST_KEY})
+        return Script("accounts", {**values, "TEST_KEY": TEST_KEY, "FEW": str(FEW)})
     from etcd_cluster.observe.adoption import former_etcd as adoption  # noqa: PLC0415
 
     values = adoption.request_variables(host.former, desired, host.name, seconds)

@@ -38,6 +38,7 @@ class RealCluster:
         self.names = self.base.names
         self.unreachable: set[str] = set()
         self.killed_at = ""  # the name of a script
+        self.scripts: list[str] = []  # that have run
         self.keys: dict[str, object] = {}  # of the desired state
         self.place.upload("current/cfg/etcd.yml", (member.home / "etcd.yml").read_text())
         (self.place.root / "current/bin").symlink_to(member.binaries)
@@ -53,6 +54,9 @@ class RealCluster:
         values = {key: value.replace("/HOST", own) for key, value in script.values.items()}
         if "ENDPOINT" in values:
             values["ENDPOINT"] = self.member.member.client_url
+        if "ADDRESS" in values:
+            values["ADDRESS"] = self.member.member.client_url.removeprefix("https://")
+        self.scripts.append(script.name)
         done = self.place.run(script.name, **values)
         if done.returncode:
             raise ScriptError(name, script.name, done.returncode, done.stderr)
@@ -105,7 +109,7 @@ class RealCluster:
 
 
 @contextmanager
-def real_cluster(version: str, folder: Path) -> Iterator[RealCluster]:
+def real_cluster(version: str, folder: Path, setting: str = "") -> Iterator[RealCluster]:
     (folder / "member").mkdir()
-    with running(version, Settings(), folder / "member", gateway=True) as member:
+    with running(version, Settings(), folder / "member", gateway=True, further_lines=setting) as member:
         yield RealCluster(member, folder)

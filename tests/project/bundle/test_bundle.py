@@ -24,7 +24,7 @@ from tests.helpers.mirror import ETCD, RESTIC, pack, plugin_names, publish_check
 
 pytestmark = pytest.mark.slow
 PULUMI = b'#!/bin/sh\necho "$* $PIP_NO_INDEX" >>"$HOME/calls"\n'
-PACKAGES = ("asyncssh", "cryptography", "pip", "psutil", "pulumi", "pyyaml", "rich", "setuptools")
+PACKAGES = ("asyncssh", "cryptography", "hpack", "pip", "psutil", "pulumi", "pyyaml", "rich", "setuptools")
 PLATFORMS = {"linux-amd64": "manylinux_2_26_x86_64", "darwin-arm64": "macosx_11_0_arm64"}
 TLS = plugin_names()["tls"]
 

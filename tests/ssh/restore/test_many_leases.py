@@ -98,7 +98,7 @@ def test_leases_with_keys_show_progress(
 
 @pytest.mark.parametrize("member", RELEASES, indirect=True)
 @pytest.mark.parametrize("most_bytes", [0, 900, 1 << 30], ids=["no answer", "some answers", "all answers"])
-def test_many_locks_share_a_connection_and_etcdctl_repeats_what_has_failed(
+def test_many_locks_share_connections_and_etcdctl_takes_over_if_they_get_no_answer(
     place: Place, member: Running, monkeypatch: pytest.MonkeyPatch, most_bytes: int
 ) -> None:
     monkeypatch.setattr(stale_locks, "LEASES_PER_SCRIPT", 2)
@@ -109,7 +109,7 @@ def test_many_locks_share_a_connection_and_etcdctl_repeats_what_has_failed(
 
     repeated = checked_leases(delete_locks(place, member, KUBERNETES))
 
-    assert bool(repeated) == (most_bytes < 1 << 30)
+    assert bool(repeated) == (most_bytes == 0)
     assert leases_of(member) == {*UNUSED, 20, 21}
 
 

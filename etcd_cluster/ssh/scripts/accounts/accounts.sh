@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Prints whether authentication is on, and all users and roles. Changes none of them. Needs
-# ENDPOINT, SECONDS_EACH, TEST_KEY and LOGINS.
+# ENDPOINT, SECONDS_EACH, TEST_KEY and LOGINS. Of more than FEW, it prints only the names.
 source "$LIBRARY/accounts.sh"
 source "$LIBRARY/as_root.sh"
 
@@ -22,5 +22,19 @@ has_authentication() {
   [[ "$answer" == *"authentication failed"* ]] || fault 66 etcd_error output="${answer##*$'\n'}"
 }
 
+# send_requests.sh can read them, unless `as_root` has chosen another certificate.
+can_leave_to_one_connection() {
+  (($(cat "$scratch/user" "$scratch/role" | wc -l) > FEW)) &&
+    [[ "${AS_TOOLS[-1]}" == "--key=$ROOT/ssl/tools.key" ]] && type -P openssl >/dev/null
+}
+
 list_names user && list_names role || exit 0
-if has_authentication; then print_accounts on; else print_accounts off; fi
+authentication=off
+if has_authentication; then authentication=on; fi
+if can_leave_to_one_connection; then
+  printf 'status\t%s\t\n' "$authentication"
+  sed 's/^/unread user\t\t/' "$scratch/user"
+  sed 's/^/unread role\t\t/' "$scratch/role"
+else
+  print_accounts "$authentication"
+fi
