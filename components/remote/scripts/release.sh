@@ -114,4 +114,5 @@ Mount it without that option, also in /etc/fstab, then run the command again"
   chmod 0755 "$STAGING"
   publish_store "$destination" "$BINARY_SUMS"
 fi
+touch "$destination" # see mark_last_good.sh
 [ -z "$uploaded" ] || rm -rf "$uploaded"

@@ -12,6 +12,7 @@ source "$LIBRARY/sync.sh"
 store() {
   if is_complete "$1"; then
     cat >/dev/null
+    touch "$1" # see mark_last_good.sh
     sync_files "${1%/*}" # the run that created it may have been killed before this
     return
   fi
