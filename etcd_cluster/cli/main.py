@@ -8,6 +8,7 @@ import signal
 import sys
 from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 from types import TracebackType
 from typing import Any
 
@@ -19,7 +20,7 @@ from etcd_cluster.cli.shared.failures import separate_progress_from_errors
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.common.invocation import PROGRAM, SUBJECT, TYPED_COMMAND, typed_command
-from etcd_cluster.common.text_layout import escape_controls
+from etcd_cluster.common.text_layout import escape_controls, paragraphs, with_lines
 from etcd_cluster.local.detach import detach
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.local.terminal import is_terminal
@@ -28,11 +29,13 @@ from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.selected_stack import read_selected_stack
 from etcd_cluster.stack.stack_files import stack_subject
 
+SHOWN_FRAMES = 4
+
 
 def main() -> int:
     """Run the command given on the command line and return the exit code."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    sys.excepthook = _print_traceback
+    sys.excepthook = _print_unexpected_error
     TYPED_COMMAND.set(lambda: current_run().typed_command)
     arguments = sys.argv[1:]
     try:
@@ -96,7 +99,7 @@ def _run_command(command: Subcommand[Any], options: CommandOptions, run: Command
 def _run_on_stack(command: Subcommand[Any], options: CommandOptions) -> Answer:
     SUBJECT.set(stack_subject(options.stack))
     if is_link_broken():
-        print_progress(BROKEN)
+        print_progress(f"warning: {BROKEN}")
     if not options.reads_stack_once:
         return command.action(options, "")
     # Slow to import, and the commands of `pulumi up` do not need it.
@@ -124,9 +127,13 @@ def _flush_output() -> None:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
-def _print_traceback(
+def _print_unexpected_error(
     kind: type[BaseException], error: BaseException, trace: TracebackType | None
 ) -> None:
     import traceback  # noqa: PLC0415  slow to import, and rarely needed
 
-    print_progress("".join(traceback.format_exception(kind, error, trace)), last=True)
+    frames = traceback.extract_tb(trace)[-SHOWN_FRAMES:]
+    places = [f"{Path(one.filename).name}:{one.lineno} {one.name}" for one in frames]
+    problem = f"the command stopped with an unexpected error: {kind.__name__}: {error}"
+    lead = "If that does not show a problem of this machine, report it as a bug, with these lines"
+    _print_ending(paragraphs([problem, with_lines(lead, *places)]))

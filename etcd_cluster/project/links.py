@@ -10,7 +10,7 @@ from etcd_cluster.common.invocation import PROGRAM
 ENVIRONMENT = Path(".venv")
 LINK = "etcd-cluster-installation.pth"
 BROKEN = (
-    f"warning: this project's {ENVIRONMENT} uses an installation of {PROGRAM} or Python that no "
+    f"this project's {ENVIRONMENT} uses an installation of {PROGRAM} or Python that no "
     f"longer exists.\nIn the project directory, run:\n  {PROGRAM} init --repair"
 )
 

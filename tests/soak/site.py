@@ -114,7 +114,7 @@ class Site:
         self.last = done = self._run(command, kill_at)
         self.say(f"    $ {' '.join(command)}: {'killed' if done.code is None else f'exit {done.code}'}", done.text)
         self._remember(done)
-        if "Traceback (most recent" in done.text:
+        if "Traceback (most recent" in done.text or "stopped with an unexpected error" in done.text:
             raise FindingError("a command printed a traceback")
         if done.changed_nothing and (changed := before.items() ^ contents(places).items()):
             raise FindingError(f"law 1: a refusal changed {', '.join(sorted(dict(changed)))}")

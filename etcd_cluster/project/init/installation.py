@@ -25,7 +25,9 @@ def create_environment(folder: Path, wheel: Path) -> None:
     directories = [one for one in _package_directories() if Path(one) != packages.absolute()]
     lines = [f"import site; site.addsitedir({directory!a})\n" for directory in directories]
     is_lost = "not importlib.util.find_spec('pulumi')"
-    lines.append(f"import importlib.util, sys; {is_lost} and print({BROKEN!a}, file=sys.stderr)\n")
+    # Without the exit, a traceback would follow. Python would catch SystemExit in this file.
+    end = f"(print({BROKEN!a}, file=sys.stderr, flush=True), os._exit(1))"
+    lines.append(f"import importlib.util, os, sys; {is_lost} and {end}\n")
     # The link comes first. It marks even an unfinished environment as one that may be repaired.
     packages.mkdir(parents=True, exist_ok=True)
     (packages / LINK).write_text("".join(lines))

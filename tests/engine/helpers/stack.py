@@ -18,6 +18,7 @@ from tests.engine.helpers import vault
 PROJECT = Path(__file__).parents[3]
 SECONDS = 900
 RELEASED_PROGRAM = (".venv/bin/python", "-m", "operations")  # the checkout of a release has no `etcd-cluster`
+CRASH = "stopped with an unexpected error"  # in place of a traceback
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,9 @@ class Run:
 
     code: int
     text: str
+
+    def __post_init__(self) -> None:
+        assert CRASH not in self.text, self.text
 
 
 def start_program(*arguments: str, checkout: Path = PROJECT, **options: Any) -> subprocess.Popen[str]:
@@ -43,6 +47,7 @@ def wait_for_end(process: subprocess.Popen[str], seconds: float = SECONDS) -> su
     except BaseException:
         kill_tree(process)
         raise
+    assert CRASH not in f"{output}{errors}", f"{output}{errors}"
     return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
 
 

@@ -11,7 +11,7 @@ import pytest
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.project.init.installation import create_environment
 from etcd_cluster.project.init.repair import repair_environment
-from etcd_cluster.project.links import ENVIRONMENT, is_link_broken, link_files
+from etcd_cluster.project.links import BROKEN, ENVIRONMENT, is_link_broken, link_files
 
 WHEEL = Path("wheels/etcd_cluster-0.9.0-py3-none-any.whl")
 
@@ -45,6 +45,13 @@ def test_the_repair_keeps_the_version_of_the_project(loss) -> None:
     repair_environment()
     assert not is_link_broken()
     subprocess.run([ENVIRONMENT / "bin/python", "-c", "import own_version, pulumi"], check=True)
+
+
+def test_a_program_prints_only_the_repair_if_the_installation_is_gone() -> None:
+    [link] = link_files()
+    link.write_text(link.read_text().replace("addsitedir('", "addsitedir('/gone"))
+    done = subprocess.run([ENVIRONMENT / "bin/python", "-I", "-c", "import pulumi"], capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (1, f"{BROKEN}\n")
 
 
 @pytest.mark.needs("git")
