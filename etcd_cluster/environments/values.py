@@ -120,7 +120,7 @@ def _format_with_default(key: str, value: str | None) -> str:
     if value not in {None, DEFAULT}:
         return str(value)
     default = effective_value(key, value)
-    return f"{DEFAULT} ({default})" if default else NOT_SET
+    return f"{DEFAULT} ({default})" if default not in {None, "", DEFAULT} else NOT_SET
 
 
 def effective_value(key: str, value: str | None) -> str | None:

@@ -15,7 +15,11 @@ from etcd_cluster.etcd.effects import Effect
 from etcd_cluster.version import VERSION
 
 UNKNOWN = "(not known yet)"
-EMPTY: Mapping[Place, str] = {("client_networks",): "(all)", ("metrics_networks",): "(none)"}
+EMPTY: Mapping[Place, str] = {
+    ("client_networks",): "(all)",
+    ("metrics_networks",): "(none)",
+    ("certificates", "clients"): "(none)",
+}
 DIGEST = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{52}\b")
 HOST_KEY = re.compile(r"\bAAAA[A-Za-z0-9+/]{40,}([A-Za-z0-9+/]{12}=*)")
 NOT_COMPARED = (

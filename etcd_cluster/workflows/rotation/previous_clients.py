@@ -85,7 +85,13 @@ async def with_previous_clients(
         warn(failure_text(desired.cluster, rotation.generation, refused, clients_folder(desired)))
     else:
         inform(success_text(rotation.generation, accepted))
-    return replace(result, refused=refused, accepted=[*accepted, *client_targets(desired)])
+    restarts = [f"test the clients at {trial.member} without the previous CA" for trial in trials]
+    return replace(
+        result,
+        done=[*(result.done or ()), *restarts],
+        refused=refused,
+        accepted=[*accepted, *client_targets(desired)],
+    )
 
 
 async def _try_members(
