@@ -21,7 +21,7 @@ WITHOUT_OWN_TIMEOUT = {
     "etcd_cluster/stack/pulumi_cli.py: _run_until": "it passes the deadline to `communicate`",
     "etcd_cluster/ssh/proxy.py: __init__": "it lasts as long as its SSH connection",
     "etcd_cluster/project/init/contact.py: log_in": "each attempt to connect has a timeout",
-    "etcd_cluster/project/init/contact.py: _certified_key": "`_connection_options` has the timeout",
+    "etcd_cluster/ssh/dial.py: dial": "`client.limit` is its timeout",
     "etcd_cluster/ssh/auth.py: agent_keys": "a local socket, and `_agent_keys` has a timeout",
     "etcd_cluster/workflows/etcdctl/binary.py: _output_of": LOCAL,
     "etcd_cluster/workflows/etcdctl/binary.py: _require_runnable": LOCAL,

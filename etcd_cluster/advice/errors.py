@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from itertools import groupby
 from typing import TYPE_CHECKING, Self
 
+from etcd_cluster.advice.failure import Failure, bounded_output
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import typed_command
 from etcd_cluster.common.names import group_by_text
@@ -24,6 +25,7 @@ RETRYABLE = (
 )
 
 SLOW_HOST = "the host is slow"
+NO_ACCESS = "no access to the host"
 LOGIN_WORKED = "the SSH login worked, but"
 
 # A problem as paragraphs and health issues. An issue stays typed, so that it can be replaced.
@@ -112,31 +114,31 @@ class ClientUpdateError(OperationError):
 
 
 class UnreachableError(OperationError):
-    """A host is unreachable, or its connection broke."""
+    """A host is unreachable, or its connection broke. `cause` is text if it was printed before."""
 
     def __init__(
         self,
         name: str,
-        reason: str,
+        cause: Failure | str,
         *,
         refused: bool = False,
         exists: bool = False,
         has_other_host_key: bool = False,
         presented_key: str = "",
-        kind: str = "",
         is_slow: bool = False,
     ) -> None:
-        problem = "no access to the host" if refused else "the host is unreachable"
-        super().__init__(f"{name}: {SLOW_HOST if is_slow else problem}: {reason}")
+        self.failure = None if isinstance(cause, str) else cause
+        self.reason = cause if isinstance(cause, str) else cause.text(name)
+        problem = NO_ACCESS if refused or exists else "the host is unreachable"
+        self.detail = f"{SLOW_HOST if is_slow else problem}: {self.reason}"
+        super().__init__(f"{name}: {self.detail}")
         self.name = name
-        self.reason = reason
-        self.refused = refused  # the host answers, but rejects the login or sudo
+        self.refused = refused  # another attempt is futile: the login or sudo is rejected
         self.is_slow = is_slow  # the login worked, but a script exceeded its time limit
         # The host still exists, and so does its installation.
         self.exists = refused or exists or is_slow
         self.has_other_host_key = has_other_host_key
         self.presented_key = presented_key  # that other key, if it has the type of the pinned one
-        self.kind = kind  # a fixed name for the cause, so that no code parses `reason`
 
 
 class NotHealthyError(OperationError):
@@ -171,21 +173,23 @@ class ScriptError(OperationError):
     """
 
     def __init__(
-        self, name: str, script: str, code: int, stderr: str, fault: Fault | None = None
+        self,
+        name: str,
+        script: str,
+        code: int,
+        stderr: str,
+        fault: Fault | None = None,
+        command: str = "",
     ) -> None:
-        failed = f"{script} failed on the host (exit code {code}): {stderr or 'no error output'}"
-        super().__init__(f"{name}: {failed}", *(fault.fix(name) if fault else ()))
-        self.detail = problem_with_fix(failed, self.fix)  # the message without the name
+        failure = Failure(name, f"the script '{script}'", output=stderr, code=code, command=command)
+        super().__init__(f"{name}: {failure.text(name)}", *(fault.fix(name) if fault else ()))
+        self.detail = problem_with_fix(failure.text(name), self.fix)  # without the name
+        self.reason = problem_with_fix(failure.evidence, self.fix)  # nor the script
         self.name = name
         self.script = script
         self.code = code
-        self.stderr = stderr
+        self.stderr = bounded_output(stderr)
         self.fault = fault
-
-    @property
-    def reason(self) -> str:
-        """The script's error output and the fix, or the exit code if there was no output."""
-        return problem_with_fix(self.stderr or f"exit code {self.code}", self.fix)
 
     @property
     def retryable(self) -> bool:

@@ -82,7 +82,7 @@ FAULT_KINDS = {
     # The firewall
     "no_nft": FaultKind("nft is not installed", _correct("install the package nftables")),
     "firewall_rejected": FaultKind(
-        "nft rejects {path}", _correct("check that the kernel of this host supports nftables")
+        "nft rejects {path}", _correct("remove the cause that nft reports")
     ),
     "host_firewall_failed": FaultKind(
         "{program} cannot change the rules for etcd ({output})",
@@ -97,7 +97,7 @@ FAULT_KINDS = {
         _correct("mount it writable, or remove its attribute with chattr -i"),
     ),
     # The hosts of clients
-    "no_owner": FaultKind("this host has no user {user}"),
+    "chown_failed": FaultKind("the files cannot be given to the user {user}"),
     "manifest_changed": FaultKind("another program has just changed {path}"),
     "api_server_runs": FaultKind("the API server does not stop", _correct("stop it")),
     # The member
@@ -146,7 +146,7 @@ FAULT_KINDS = {
     ),
     "sandbox_failed": FaultKind(
         "etcd does not start with this snapshot: {output}",
-        _correct("choose a source whose minor version of etcd is not later than the cluster's"),
+        OTHER_SOURCE,
     ),
     # A snapshot of a copy of its data
     "etcd_may_serve": FaultKind(
@@ -162,7 +162,7 @@ FAULT_KINDS = {
     "copy_failed": FaultKind(f"{_NO_COPY}: {{output}}", OTHER_SOURCE),
     "copy_too_slow": FaultKind(f"{_NO_COPY}: it did not finish within {{seconds}} s", OTHER_SOURCE),
     "copy_out_of_memory": FaultKind(f"{_NO_COPY}: this host has too little memory", OTHER_SOURCE),
-    "data_damaged": FaultKind("the data of {member} is damaged", OTHER_SOURCE),
+    "unreadable_copy": FaultKind("the database of {member} cannot be read: {output}", OTHER_SOURCE),
     # The preparation of a restore
     "no_space_for_upload": FaultKind(f"a restore needs {_SPACE}", _free_space),
     "upload_damaged": FaultKind(
@@ -195,6 +195,7 @@ FAULT_KINDS = {
 # In a value, blanks, line breaks and % are escaped as in a URL. An unknown kind does not match.
 _KINDS = "|".join(FAULT_KINDS)
 _FAULT = re.compile(rf"etcd-cluster: fault ({_KINDS})((?: \w+=[^ \n]*)*)$", re.MULTILINE)
+_FAILED = re.compile(r"etcd-cluster: failed (.*)\n")
 
 
 class _ValueFormatter(Formatter):
@@ -230,9 +231,15 @@ def reported_fault(stderr: str) -> Fault | None:
     return _parse_fault(line) if line else None
 
 
+def failed_command(stderr: str) -> str:
+    """Return the command whose failure has ended a host script, or "" if it reported a fault."""
+    commands = [] if _FAULT.search(stderr) else _FAILED.findall(stderr)
+    return "".join(commands[-1:])
+
+
 def with_sentences(stderr: str) -> str:
-    """Return a script's stderr with each fault line replaced by its problem."""
-    return _FAULT.sub(lambda line: str(_parse_fault(line)), stderr)
+    """Return a script's stderr with each fault line replaced by its problem, and no commands."""
+    return _FAULT.sub(lambda line: str(_parse_fault(line)), _FAILED.sub("", stderr))
 
 
 def _parse_fault(line: re.Match[str]) -> Fault:

@@ -19,8 +19,12 @@ class Ports:
 
 def url(scheme: str, address: str, port: int) -> str:
     """Build a URL, putting an IPv6 address in brackets."""
-    host = f"[{address}]" if ":" in address else address
-    return f"{scheme}://{host}:{port}"
+    return f"{scheme}://{url_host(address)}:{port}"
+
+
+def url_host(address: str) -> str:
+    """Return the address as it is written before a port: in brackets, if it is IPv6."""
+    return f"[{address}]" if ":" in address else address
 
 
 @dataclass(frozen=True, kw_only=True, order=True)

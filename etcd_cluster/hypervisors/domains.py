@@ -9,7 +9,13 @@ from etcd_cluster.advice.actions import AGAIN, Local
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.hypervisors.facts import parsing_virsh
-from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh, virsh_line
+from etcd_cluster.hypervisors.virsh import (
+    HypervisorError,
+    output_lines,
+    virsh,
+    virsh_error,
+    virsh_line,
+)
 
 Check = Callable[[], Awaitable[None]]  # raises an error to prevent a step
 SHUTDOWN_SECONDS = 180  # an emulated VM needs most of this to finish its first boot
@@ -47,7 +53,7 @@ async def list_domains(uri: str, *options: str) -> list[str]:
     """Return the names that `virsh list` prints. Raise HypervisorError if it fails."""
     failed, names, reason = await virsh(uri, "list", *options, "--name")
     if failed:
-        raise HypervisorError(f"{uri} did not list its domains: {reason}")
+        raise virsh_error(uri, "listing the domains", reason)
     return output_lines(names)
 
 
@@ -61,7 +67,7 @@ async def remove_own_domain(uri: str, domain: str, description: str, before_stop
         return False
     failed, xml, reason = await virsh(uri, "dumpxml", domain)
     if failed:
-        raise HypervisorError(f"{uri} did not describe the domain {domain}: {reason}")
+        raise virsh_error(uri, f"reading the domain {domain}", reason)
     if not has_same_owner(description_of(xml), description):
         rename = Local(command=virsh_line(uri, ("domrename", domain, f"{domain}-other")))
         fix = fix_option(rename, AGAIN, note="libvirt renames only a domain that is shut off.")
@@ -73,7 +79,7 @@ async def remove_own_domain(uri: str, domain: str, description: str, before_stop
         await virsh(uri, "destroy", domain)  # fails if it has stopped
     failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
     if failed:
-        raise HypervisorError(f"{uri} did not remove the domain {domain}: {reason}")
+        raise virsh_error(uri, f"removing the domain {domain}", reason)
     return True
 
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import parse_qs, unquote, urlsplit
 
+from etcd_cluster.advice.failure import Failure
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import numbered_steps, sentence, with_commands, with_period
 from etcd_cluster.local.packages import install_advice
@@ -39,6 +40,11 @@ class HypervisorError(Exception):
     def __init__(self, message: str, *, is_timeout: bool = False) -> None:
         super().__init__(message)
         self.is_timeout = is_timeout
+
+
+def virsh_error(uri: str, stage: str, errors: str) -> HypervisorError:
+    """Return the error for a failed `stage`, such as "listing the domains", with virsh's output."""
+    return HypervisorError(Failure(uri, stage, output=errors).text(""))
 
 
 def is_over_ssh(uri: str) -> bool:
@@ -100,7 +106,7 @@ class VirshReplies:
     def output(self, command: VirshCommand) -> str:
         """Return the command's output, or raise HypervisorError if the command failed."""
         if self.errors[command]:
-            raise HypervisorError(f"'virsh {shlex.join(command)}' failed: {self.errors[command]}")
+            raise virsh_error("", f"'virsh {shlex.join(command)}'", self.errors[command])
         return self.outputs[command]
 
     def lines(self, command: VirshCommand) -> list[str]:
@@ -120,9 +126,7 @@ async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplie
     outputs = output.split(MARK)[:-1]
     messages = errors.split(f"error: {MARK}")[:-1]
     if not len(outputs) == len(messages) == len(commands):
-        raise HypervisorError(
-            errors.replace(f"error: {MARK}", "") or f"virsh exited with code {code}"
-        )
+        raise _connection_failure(uri, code, errors.replace(f"error: {MARK}", ""))
     return VirshReplies(
         outputs=dict(zip(commands, (text.strip(" \n") for text in outputs), strict=True)),
         errors=dict(zip(commands, map(_error_text, messages), strict=True)),
@@ -196,7 +200,8 @@ def _cause_without_ssh(errors: str, *, is_timeout: bool) -> str:
             "sudo usermod -aG libvirt $USER",
         )
     if has_no_socket or is_timeout:
-        return f"does not answer: {output_lines(errors)[-1]}.\nStart libvirt"
+        advice = ".\nStart libvirt" if has_no_socket else ""
+        return f"does not answer: {output_lines(errors)[-1]}{advice}"
     return ""
 
 
@@ -206,4 +211,10 @@ async def connection_error(uri: str) -> HypervisorError | None:
         failed, _, errors = await virsh(uri, "uri")
     except HypervisorError as error:
         return error
-    return HypervisorError(errors or f"virsh exited with code {failed}") if failed else None
+    return _connection_failure(uri, failed, errors) if failed else None
+
+
+def _connection_failure(uri: str, code: int, errors: str) -> HypervisorError:
+    """Return the error of a virsh that could not connect. Its callers name the hypervisor."""
+    problem = "" if errors else f"virsh exited with code {code}"
+    return HypervisorError(Failure(uri, "virsh", problem, errors).evidence)

@@ -7,6 +7,7 @@ from etcd_cluster.advice.errors import LOGIN_WORKED, ScriptError, UnreachableErr
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.ssh import etcdctl
+from etcd_cluster.ssh.errors import Stage
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.adoption.stages import may_adopt_from_stack
@@ -76,12 +77,16 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
             refused=error.refused,
             has_login=error.is_slow,
             has_other_host_key=error.has_other_host_key,
-            # A forwarded port closes connections too if the host behind it is gone.
-            closes_connections=error.exists and desired.target(name).is_reached_directly,
+            closes_connections=error.exists and not _may_be_forwarded_port(error, desired),
         )
     except ScriptError as error:
-        reason = f"the script 'observe' failed: {error.reason}"
-        return Unreachable(name=name, reason=reason, has_run_script=True)
+        return Unreachable(name=name, reason=error.detail, has_run_script=True)
+
+
+def _may_be_forwarded_port(error: UnreachableError, desired: Desired) -> bool:
+    """Return whether a port may have answered that also does so if the host behind it is gone."""
+    is_verified = error.failure is not None and error.failure.stage == Stage.LOGIN
+    return not (is_verified or desired.target(error.name).is_reached_directly)
 
 
 def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:
@@ -119,14 +124,3 @@ async def _failed_peer_urls(
 def request_seconds(desired: Desired) -> int:
     """Return the timeout for one etcd request during an observation."""
     return max(1, int(desired.limits.observe / REQUESTS))
-
-
-async def received_mebibytes(name: str, hosts: Hosts) -> str:
-    """Return how many MiB of data a new member has received, as text for a message.
-
-    This asks the host, because the member answers clients only after it has received everything.
-    """
-    try:
-        return (await hosts.run(name, Script("received"))).strip()
-    except UnreachableError, ScriptError:
-        return "an unknown number"

@@ -73,7 +73,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     disk_size, disk_free, inodes, free_inodes = [*values["disk"].split(), "", "", "", ""][:4]
     return ObservedHost(
         name=member.name,
-        unit=_parse_unit(values["unit"]),
+        unit=_parse_unit(values["unit"], values["jobs"]),
         journal="\n".join(map(shorten_journal_line, values["journal"].split("\n"))),
         installed=not values["installed"],
         current=current,
@@ -174,7 +174,7 @@ def shorten_journal_line(line: str) -> str:
     return line[:LINE_LENGTH].replace("\n", " ")
 
 
-def _parse_unit(text: str) -> Unit:
+def _parse_unit(text: str, jobs: str) -> Unit:
     properties = dict(line.split("=", 1) for line in text.splitlines() if "=" in line)
     return Unit(
         load=properties.get("LoadState", "not-found"),
@@ -183,6 +183,7 @@ def _parse_unit(text: str) -> Unit:
         result=properties.get("Result", "success"),
         restarts=int(properties.get("NRestarts") or 0),
         has_job=bool(properties.get("Job")),
+        busy_units=tuple(re.findall(r"^ *\d+ +(\S+) +\S+ +running", jobs, re.MULTILINE)),
     )
 
 

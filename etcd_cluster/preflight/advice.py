@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from etcd_cluster.advice.actions import SetKey
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.ssh.failure_kinds import FailureKind
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.state.desired import DesiredMember
 
 PUSH = fix_option(
@@ -45,33 +45,14 @@ def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
     return _first_match(rows, failure)
 
 
-def login_advice(kind: str, target: DesiredMember) -> str:
-    """Return advice for an SSH connection to the member's host that failed with a `FailureKind`."""
-    user = target.host.user
-    place = f"{target.host.address} port {target.host.port}"
-    route = f"make sure that the host runs, and that this machine has a route to {place}"
-    if not target.data_volume:
-        route += ". If SSH uses another address than etcd, set `ssh_address` or `jump`"
-    no_key = "make the SSH key available on this machine"
-    rejected = (
-        f"make sure that the user '{user}' exists, has the key in authorized_keys, and is "
-        "allowed in sshd_config (PermitRootLogin, AllowUsers). The log of sshd has the reason"
-    )
-    by_kind: dict[str, str] = {
-        FailureKind.JUMP_HOST: "repair the login to the jump host: this host was not tried",
-        FailureKind.OTHER_HOST_KEY: f"make sure that the right machine answers at {place}",
-        FailureKind.NO_KEY: no_key,
-        FailureKind.UNUSABLE_KEY: no_key,
-        FailureKind.UNRESOLVED: "correct the name, or the name resolution of this machine",
-        FailureKind.NO_ROUTE: route,
-        FailureKind.NO_ANSWER: f"allow SSH from this machine in all firewalls, {route}",
-        FailureKind.PORT_CLOSED: f"make sure that sshd listens at {place}",
-        FailureKind.CLOSED_BY_HOST: "read the log of sshd on the host",
-        FailureKind.REJECTED: rejected,
-        FailureKind.REJECTED_WITH_CAUSE: rejected,
-    }
-    other = f"make sure that the user '{user}' can log in at {place}, and is root or can use sudo"
-    return by_kind.get(kind, other)
+def login_advice(target: DesiredMember) -> str:
+    """Return advice for a failed SSH connection, whose error already shows how far it got."""
+    lead = "make this command work, which shows each stage of the connection"
+    check = target.host.check_command
+    advice = with_commands(lead, check) if check else "repair the SSH access to this host"
+    if target.data_volume or not target.is_reached_directly:
+        return advice
+    return f"{advice}If SSH uses another address than etcd, set `ssh_address` or `jump`"
 
 
 def _first_match(rows: Sequence[tuple[str, str]], error: str) -> str:

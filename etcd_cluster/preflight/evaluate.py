@@ -111,7 +111,7 @@ def _check_without_facts(
     elif host.script_failed:
         yield error("ssh", host.why, REPAIR_HOST)
     else:
-        yield error("ssh", host.why, advice.login_advice(host.kind, target))
+        yield error("ssh", host.why, advice.login_advice(target))
 
 
 def is_before_bootstrap(gathered: GatheredFacts) -> bool:

@@ -35,7 +35,6 @@ class UnreachableHost(Strict):
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
     has_other_host_key: bool = False
-    kind: str = ""  # as in UnreachableError
     is_slow: bool = False  # the SSH login worked, but the script exceeded its time limit
     script_failed: bool = False  # the SSH login itself succeeded
     lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them

@@ -146,21 +146,15 @@ async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHos
 
 
 def _host_with_failed_script(error: ScriptError) -> UnreachableHost:
-    why = f"the script 'preflight' failed: {error.reason}"
-    return UnreachableHost(why=why, refuses=True, script_failed=True)
+    return UnreachableHost(why=error.detail, refuses=True, script_failed=True)
 
 
 def _unreachable_host(error: UnreachableError) -> UnreachableHost:
-    why = (
-        error.reason
-        if error.refused or error.is_slow
-        else f"the host is unreachable: {error.reason}"
-    )
+    why = error.reason if error.exists else error.detail
     return UnreachableHost(
         why=why,
         refuses=error.refused,
         has_other_host_key=error.has_other_host_key,
-        kind=error.kind,
         is_slow=error.is_slow,
     )
 

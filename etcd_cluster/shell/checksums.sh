@@ -7,7 +7,7 @@ sha256_lines() { # [FILES...]
   { openssl dgst -sha256 -r "$@" 2>/dev/null || sha256sum "$@"; } | sed 's/ \*/  /'
 }
 
-sha256_of() { sha256_lines "$1" 2>/dev/null | cut -c-64; } # FILE
+sha256_of() { sha256_lines "$1" | cut -c-64; } # FILE
 
 has_checksum() { [[ -e "$1" && "$(sha256_of "$1")" == "$2" ]]; } # FILE SHA256
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs before every script of operations/ssh/scripts/. Needs the PLACES of script.py.
+# Runs before every script of ssh/scripts/. Needs the PLACES of script.py.
 
 set -euo pipefail
 umask 022
@@ -16,7 +16,7 @@ RUN_DIRECTORY=${LOCK%/*}
 # /tmp may be full. Bash writes long here-documents to TMPDIR, and before 5.1 also short ones.
 export -n TMPDIR="$RUN_DIRECTORY"
 
-# Prints one line, and ends the script. operations/state/faults.py has the sentence for each KIND.
+# Prints one line, and ends the script. advice/faults.py has the sentence for each KIND.
 fault() { # CODE KIND [NAME=VALUE...]
   local values=("${@:3}")
   values=("${values[@]//'%'/%25}")
@@ -25,3 +25,14 @@ fault() { # CODE KIND [NAME=VALUE...]
   echo "etcd-cluster: fault $2" "${values[@]}" >&2
   exit "$1"
 }
+
+# Names the command at which `set -e` ends the script. It is not expanded, so it has no secret.
+# Subshells stay silent, because their output is often captured.
+report_failed_command() { # COMMAND NUMBER_OF_COMMANDS_IN_ITS_PIPELINE
+  local before=""
+  (($2 == 1)) || before="... | "
+  ((BASH_SUBSHELL > OWN_SUBSHELL)) || echo "etcd-cluster: failed $before${1%%$'\n'*}" >&2
+}
+OWN_SUBSHELL=$BASH_SUBSHELL
+set -o errtrace
+trap 'report_failed_command "$BASH_COMMAND" "${#PIPESTATUS[@]}"' ERR

@@ -25,37 +25,18 @@ def _mismatch(error: Exception) -> tuple[str, list[str]]:
     return found[1], [name for name in found[2].split(",") if not name.startswith(EXTENSIONS)]
 
 
-class OtherHostKeyError(asyncssh.HostKeyNotVerifiable):
-    """The host presented `key` instead of the pinned host key."""
-
-    def __init__(self, key: asyncssh.SSHKey) -> None:
-        super().__init__("Host key is not trusted")
-        self.key = key.export_public_key().decode().strip()
-
-
-class PinningClient(asyncssh.SSHClient):
-    """An SSH client that rejects any host key but the pinned one, and reports the presented key."""
-
-    def validate_host_public_key(
-        self, _host: str, _addr: str, _port: int, key: asyncssh.SSHKey
-    ) -> bool:
-        """Raise OtherHostKeyError. asyncssh calls this only for a key that is not pinned."""
-        raise OtherHostKeyError(key)
-
-
 def has_other_host_key(error: Exception) -> bool:
     """Return whether the host presented a different key, or has no key of the pinned type."""
     return isinstance(error, asyncssh.HostKeyNotVerifiable) or _mismatch(error)[0] == HOST_KEY
 
 
-def algorithm_problem(error: Exception) -> str:
+def algorithm_advice(error: Exception) -> str:
     """Return advice on which algorithm sshd must allow, or "" for any other kind of error."""
     kind, offered = _mismatch(error)
     if kind not in OPTIONS:
         return ""
     option, usable = OPTIONS[kind]
     return (
-        f"the host and this program have no common {kind} algorithm for SSH. "
-        f"The host offers {', '.join(offered)}. "
+        f"For {kind}, the host offers {', '.join(offered)}. "
         f"Add {usable} to {option} in its sshd_config, and reload sshd"
     )

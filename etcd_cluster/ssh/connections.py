@@ -3,35 +3,33 @@
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Iterable
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
 from types import TracebackType
-from typing import Any, Self
+from typing import Self
 
 from etcd_cluster.advice.errors import LOGIN_WORKED, OperationError, UnreachableError
-from etcd_cluster.ssh.algorithms import OtherHostKeyError, PinningClient, has_other_host_key
-from etcd_cluster.ssh.attempts import Attempts, SlowLoginError
-from etcd_cluster.ssh.auth import (
-    NoAccessError,
-    connect_options,
-    failure_kind,
-    failure_reason,
-    is_host_present,
-    is_login_refused,
-    jump_host_error,
-    login_keys,
+from etcd_cluster.advice.failure import Failure
+from etcd_cluster.ssh.attempts import Attempts, with_retries
+from etcd_cluster.ssh.auth import UNREADABLE_KEY, NoKeyError, host_key_options, login_keys
+from etcd_cluster.ssh.dial import Attempt, dial, jump_host_name
+from etcd_cluster.ssh.errors import SshError, Stage, session_error
+from etcd_cluster.ssh.handover import (
+    Route,
+    close_route,
+    keep_route,
+    note_silence,
+    take_route,
+    was_just_silent,
 )
-from etcd_cluster.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.ssh.host_lock import HostLocks
 from etcd_cluster.ssh.library import asyncssh
-from etcd_cluster.ssh.no_shell import WrongPasswordError, no_shell_error
+from etcd_cluster.ssh.no_shell import no_shell_error
 from etcd_cluster.ssh.overflow import Overflow
-from etcd_cluster.ssh.proxy import ProxyProcess
 from etcd_cluster.ssh.script import BEGUN, Script
 from etcd_cluster.ssh.session import (
-    ERROR_LENGTH,
     ScriptTimeoutError,
     SshSession,
     own_exit_code,
@@ -39,7 +37,6 @@ from etcd_cluster.ssh.session import (
     time_limit,
 )
 from etcd_cluster.ssh.shells import Shells
-from etcd_cluster.ssh.sudo import SudoError
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
@@ -47,8 +44,9 @@ ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 GLANCE = 1.0  # seconds in which a host that was silent before must accept the TCP connection
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session, unless limits.observe is longer
+KEEPALIVE = 5.0  # seconds between two tests of an open connection. Three may stay unanswered
 
-# The errors of asyncssh are raised, and reported with the texts of auth.py.
+# The errors of asyncssh are raised, and reported by dial.py.
 logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
 
 
@@ -56,9 +54,10 @@ logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
 class _Dialer:
     """The state of the attempts to connect to one host or jump host."""
 
+    machine: str  # its name in messages
     patience: float  # seconds to keep retrying; one attempt is always made
     attempts: Attempts
-    last_error: Exception | None = None  # re-raised until `next_attempt_at`
+    last_error: SshError | None = None  # re-raised until `next_attempt_at`
     next_attempt_at: float = -inf
     was_silent: bool = False
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -83,17 +82,20 @@ class Connections:
         self._attempt_seconds = max(ATTEMPT, limits.observe / ATTEMPTS)
         self._open: dict[SshAccess, asyncssh.SSHClientConnection] = {}
         self._taken: list[Route] = []  # they can have several connections to one jump host
-        self._dialers: dict[SshAccess, _Dialer] = {}
-        for target in targets:
-            for access in target.host.with_jump_hosts:
-                self._dialers.setdefault(access, _Dialer(patience, Attempts(is_vm=False)))
-            self._dialers[target.host].attempts.is_vm = target.data_volume
+        self._dialers = {
+            jump: _Dialer(jump_host_name(jump), patience, Attempts(is_vm=False))
+            for target in targets
+            for jump in target.host.with_jump_hosts[1:]
+        } | {
+            target.host: _Dialer(target.name, patience, Attempts(is_vm=target.data_volume))
+            for target in reversed(targets)
+        }
         self._overflows = {
-            access: Overflow(partial(self._connect_when_due, access))
-            for access in self._access.values()
+            access: Overflow(name, partial(self._connect_when_due, access))
+            for name, access in self._access.items()
         }
         self._shells = {
-            name: Shells(access, self._overflows[access].start_command)
+            name: Shells(name, access, self._overflows[access].start_command)
             for name, access in self._access.items()
         }
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
@@ -104,6 +106,8 @@ class Connections:
             if route := take_route(access):
                 self._taken.append(route)
                 self._open[access] = route[access]
+        for access, dialer in self._dialers.items():
+            dialer.was_silent |= not dialer.patience and was_just_silent(access)
         return self
 
     async def __aexit__(
@@ -204,23 +208,14 @@ class Connections:
         access = self._access[name]
         try:
             yield await self._reuse_or_connect(access)
-        except SudoError as error:
-            if error.refusal_file:
-                raise WrongPasswordError(name, str(error), error.refusal_file) from None
-            raise UnreachableError(name, str(error), refused=True) from None
-        except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
+        except SshError as error:
+            await self._disconnect(access)
+            raise error.unreachable(name, same_as=self._dialers[access].machine) from None
+        except (OSError, asyncssh.Error) as error:
             await self._disconnect(access)
             if isinstance(error, ScriptTimeoutError):
                 raise UnreachableError(name, f"{LOGIN_WORKED} {error}", is_slow=True) from None
-            raise UnreachableError(
-                name,
-                failure_reason(error),
-                refused=is_login_refused(error),
-                exists=is_host_present(error),
-                has_other_host_key=has_other_host_key(error),
-                presented_key=error.key if isinstance(error, OtherHostKeyError) else "",
-                kind=failure_kind(error),
-            ) from None
+            raise session_error(name, error) from None
 
     async def _script_error(
         self, name: str, script: Script, result: asyncssh.SSHCompletedProcess, login_output: str
@@ -230,11 +225,11 @@ class Connections:
         code = await own_exit_code(result, self._open.get(access))
         if code is None:
             await self._disconnect(access)
-            return UnreachableError(name, f"the connection was lost while '{script.name}' ran")
+            lost = f"the connection was lost while '{script.name}' ran"
+            return UnreachableError(name, Failure(name, Stage.SESSION, lost))
         login_errors, begun, stderr = str(result.stderr or "").partition(BEGUN)
         if not begun:
-            output = (login_errors.strip() or login_output.strip())[-ERROR_LENGTH:]
-            return no_shell_error(name, access.user, output)
+            return no_shell_error(name, access.user, f"{login_output}\n{login_errors}", code)
         return script_error(name, script.name, code, stderr)
 
     async def _disconnect(self, access: SshAccess) -> None:
@@ -251,7 +246,7 @@ class Connections:
                 self._open[access] = await self._connect_when_due(access)
                 dialer.patience = 0  # the host has booted: from now on do not wait for it
                 dialer.was_silent = False
-                dialer.attempts = Attempts(is_vm=dialer.attempts.is_vm, answered=True)
+                dialer.attempts = Attempts(is_vm=dialer.attempts.is_vm)
             return self._open[access]
 
     async def _connect_when_due(self, access: SshAccess) -> asyncssh.SSHClientConnection:
@@ -262,7 +257,11 @@ class Connections:
             raise dialer.last_error
         try:
             return await self._connect_with_retries(access)
-        except (OSError, asyncssh.Error, TimeoutError) as error:
+        except SshError as error:
+            dialer.patience = 0  # wait only once
+            is_silent = error.is_timeout and error.failure.stage == Stage.CONNECTION
+            if is_silent and not dialer.was_silent:
+                note_silence(access)
             took = self.clock() - began
             pause = max(min(took, ATTEMPT), min(dialer.attempts.pause, REFUSED))
             dialer.next_attempt_at = self.clock() + pause
@@ -272,66 +271,32 @@ class Connections:
     async def _connect_with_retries(self, access: SshAccess) -> asyncssh.SSHClientConnection:
         """Open a connection, retrying for `patience` seconds because the host may be booting."""
         dialer = self._dialers[access]
-        deadline = self.clock() + dialer.patience
-        options = connect_options(access)
-        name = next((name for name, host in self._access.items() if host == access), "")
-        if dialer.attempts.is_vm:  # a busy VM answers as slowly after the login as before it
-            options["keepalive_interval"] = min(self._attempt_seconds, ANSWER)
-        tcp_seconds = GLANCE if dialer.was_silent else self._attempt_seconds
-        while True:
+        seconds = self._attempt_seconds
+        tcp_seconds = GLANCE if dialer.was_silent else seconds
+        name = dialer.machine if dialer.machine in self._access else ""
+        # A busy VM answers as slowly after the login as before it.
+        keepalive = min(seconds, ANSWER) if dialer.attempts.is_vm else KEEPALIVE
+
+        async def connect() -> asyncssh.SSHClientConnection:
+            tunnel = await self._open_tunnel(access.jump) if access.jump else None
+            waited = dialer.patience or seconds
+            attempt = Attempt(dialer.machine, access, tunnel, seconds, tcp_seconds, waited)
             try:
-                tunnel = await self._open_tunnel(access.jump) if access.jump else None
+                options = host_key_options(access) | {"keepalive_interval": keepalive}
                 async with login_keys(access, name) as keys:
-                    attempt = options | {"client_keys": keys, "tunnel": tunnel}
-                    return await _connect(access, attempt, self._attempt_seconds, tcp_seconds)
-            except asyncssh.HostKeyNotVerifiable, NoAccessError:
-                raise
-            except (OSError, asyncssh.Error, TimeoutError) as error:
-                dialer.attempts.add(error)
-                pause = dialer.attempts.pause_within(deadline - self.clock())
-                if pause == inf:
-                    waited = dialer.patience or self._attempt_seconds
-                    dialer.patience = 0  # wait only once
-                    raise dialer.attempts.reason(error, waited) from None
-            await asyncio.sleep(pause)
+                    return await dial(attempt, keys, options)
+            except asyncssh.KeyImportError:
+                raise NoKeyError(UNREADABLE_KEY) from None
+
+        return await with_retries(connect, dialer.attempts, dialer.patience)
 
     async def _open_tunnel(self, jump: SshAccess) -> asyncssh.SSHClientConnection:
-        """Return the connection to a jump host, or raise NoAccessError with its address."""
+        """Return the connection to a jump host, or raise its error for the host behind it.
+
+        If the jump host is silent, that host may be lost with it. Otherwise, it counts as existing.
+        """
         try:
             return await self._reuse_or_connect(jump)
-        except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
-            raise jump_host_error(jump, error) from None
-
-
-@dataclass
-class _LoginTimer(PinningClient):
-    """An SSH client that extends the attempt's timeout once the TCP connection is established."""
-
-    limit: asyncio.Timeout
-    deadline: float
-    is_port_open: bool = False
-
-    def connection_made(self, _connection: asyncssh.SSHClientConnection) -> None:
-        self.is_port_open = True
-        with suppress(RuntimeError):  # the attempt has just ended
-            self.limit.reschedule(self.deadline)
-
-
-async def _connect(
-    access: SshAccess, options: dict[str, Any], seconds: float, tcp_seconds: float
-) -> asyncssh.SSHClientConnection:
-    """Try to connect once. `tcp_seconds` does not apply to a proxy command, which hides TCP."""
-    if not access.proxy_command:
-        deadline = asyncio.get_running_loop().time() + seconds
-        timer = _LoginTimer(asyncio.timeout(tcp_seconds), deadline)
-        try:
-            async with timer.limit:
-                return await asyncssh.connect(**options, client_factory=lambda: timer)
-        except TimeoutError as error:
-            raise SlowLoginError if timer.is_port_open else error from None
-    proxy = ProxyProcess(access)
-    with proxy.connecting(seconds):
-        async with asyncio.timeout(seconds):
-            return await asyncssh.connect(
-                **options, sock=proxy.socket, client_factory=lambda: proxy
-            )
+        except SshError as error:
+            refused = error.refused or error.has_other_host_key
+            raise SshError(error.failure, refused, error.exists, is_final=True) from None

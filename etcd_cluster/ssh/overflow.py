@@ -7,7 +7,8 @@ free session would not help, because the host lock keeps its session until the r
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from etcd_cluster.ssh.auth import NoAccessError
+from etcd_cluster.advice.failure import Failure
+from etcd_cluster.ssh.errors import SshError, Stage
 from etcd_cluster.ssh.library import asyncssh
 
 NO_SESSION = "sshd accepts the login, but opens no session: check MaxSessions in sshd_config"
@@ -16,7 +17,10 @@ NO_SESSION = "sshd accepts the login, but opens no session: check MaxSessions in
 class Overflow:
     """The additional connections to one host. They stay open until `close`."""
 
-    def __init__(self, connect: Callable[[], Awaitable[asyncssh.SSHClientConnection]]) -> None:
+    def __init__(
+        self, machine: str, connect: Callable[[], Awaitable[asyncssh.SSHClientConnection]]
+    ) -> None:
+        self._machine = machine
         self._connect = connect
         self._connections: list[asyncssh.SSHClientConnection] = []
         self._lock = asyncio.Lock()
@@ -35,7 +39,7 @@ class Overflow:
             self._connections.append(await self._connect())
             if process := await _try_command(self._connections[-1], command):
                 return process
-        raise NoAccessError(NO_SESSION, refused=True, kind="")
+        raise SshError(Failure(self._machine, Stage.SESSION, NO_SESSION), refused=True)
 
     def close(self) -> None:
         """Abort the additional connections."""

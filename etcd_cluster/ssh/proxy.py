@@ -10,17 +10,12 @@ import signal
 import socket
 import subprocess
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 
-from etcd_cluster.ssh.algorithms import PinningClient
-from etcd_cluster.ssh.auth import NoAccessError
-from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.state.desired import SshAccess
 
 CANNOT_START = (126, 127)  # exit codes of a shell
 ENDING = 0.5  # seconds
-SHOWN = 300  # characters
 
 
 def proxy_line(access: SshAccess) -> str:
@@ -30,13 +25,13 @@ def proxy_line(access: SshAccess) -> str:
     return re.sub("%([hpr%])", lambda token: shlex.quote(values[token[1]]), command)
 
 
-class ProxyProcess(PinningClient):
-    """A running proxy command. Used as an asyncssh client, it stops when the connection closes."""
+class ProxyProcess:
+    """A running proxy command."""
 
     def __init__(self, access: SshAccess) -> None:
         self.socket, other_end = socket.socketpair()
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115  `end` closes it
-        self._output = ""
+        self.output = ""  # its standard error, after `end`
         with other_end:
             # In its own session, because a run finishes its step after Ctrl-C.
             self._process = subprocess.Popen(
@@ -47,9 +42,10 @@ class ProxyProcess(PinningClient):
                 start_new_session=True,
             )
 
-    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002
-        """Stop the proxy command."""
-        self.end()
+    @property
+    def cannot_start(self) -> bool:
+        """Whether the shell did not find the command's program, or could not run it."""
+        return self._process.returncode in CANNOT_START
 
     def end(self) -> None:
         """Stop the proxy command and its child processes."""
@@ -62,25 +58,4 @@ class ProxyProcess(PinningClient):
                 self._process.wait(ENDING)
         with self._errors:
             self._errors.seek(0)
-            self._output = " ".join(self._errors.read().decode(errors="replace").split())[-SHOWN:]
-
-    @contextmanager
-    def connecting(self, seconds: float) -> Iterator[None]:
-        """Stop the proxy command on an error, and report its output if it may be the cause."""
-        try:
-            yield
-        except BaseException as error:
-            self.end()
-            output = f"(output: {self._output or 'none'})"
-            if isinstance(error, TimeoutError):
-                problem = f"no answer through the proxy command within {seconds:g} s"
-                raise OSError(f"{problem} {output}") from None
-            if self._process.returncode in CANNOT_START:
-                raise NoAccessError(
-                    "the proxy command cannot start: install its program on this machine, "
-                    f"or correct the command {output}",
-                    kind="",
-                ) from None
-            if isinstance(error, ConnectionError | asyncssh.ConnectionLost):
-                raise OSError(f"the proxy command exited before the login {output}") from None
-            raise
+            self.output = self._errors.read().decode(errors="replace")

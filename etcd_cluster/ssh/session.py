@@ -6,23 +6,18 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
-from etcd_cluster.advice.faults import reported_fault, with_sentences
-from etcd_cluster.ssh.auth import failure_reason
+from etcd_cluster.advice.failure import Failure
+from etcd_cluster.advice.faults import failed_command, reported_fault, with_sentences
+from etcd_cluster.ssh.errors import Stage, session_error
 from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.ssh.script import Script
 
-ERROR_LENGTH = 1200  # characters of a script's error output that are shown
 STILL_THERE = 5.0  # seconds for a host to answer after a signal has killed a script
 CLOSING = 2.0  # seconds that a session may take to end
 
 
 class ScriptTimeoutError(TimeoutError):
     """A script, or the sudo before it, exceeded its time limit."""
-
-
-def error_text(stderr: str) -> str:
-    """Return the end of a script's error output, formatted for the user."""
-    return with_sentences(stderr).strip()[-ERROR_LENGTH:]
 
 
 async def own_exit_code(
@@ -43,7 +38,8 @@ async def own_exit_code(
 
 def script_error(name: str, script: str, code: int, stderr: str) -> ScriptError:
     """Return the ScriptError for a script that failed on a reachable host."""
-    return ScriptError(name, script, code, error_text(stderr), reported_fault(stderr))
+    fault, command = reported_fault(stderr), failed_command(stderr)
+    return ScriptError(name, script, code, with_sentences(stderr), fault, command)
 
 
 @asynccontextmanager
@@ -97,7 +93,7 @@ class SshSession:
                     self._process.stdin.write(f"{question}\n")
                 return await self._read_answer()
         except (OSError, asyncssh.Error, TimeoutError) as error:
-            raise UnreachableError(self._name, failure_reason(error)) from None
+            raise session_error(self._name, error) from None
 
     async def _read_answer(self) -> str:
         """Read the output up to a line that contains only a dot."""
@@ -110,7 +106,9 @@ class SshSession:
         stderr = str(result.stderr or "")
         code = await own_exit_code(result, self._connection)
         if code is None:
-            raise UnreachableError(self._name, error_text(stderr) or "the connection was lost")
+            lost = "the connection was lost"
+            failure = Failure(self._name, Stage.SESSION, lost, with_sentences(stderr))
+            raise UnreachableError(self._name, failure)
         raise script_error(self._name, self._script, code, stderr)
 
     async def end(self) -> None:

@@ -32,7 +32,8 @@ class _Shell:
 class Shells:
     """Starts scripts on one member's host, and keeps at most one idle shell between them."""
 
-    def __init__(self, access: SshAccess, start_command: StartCommand) -> None:
+    def __init__(self, name: str, access: SshAccess, start_command: StartCommand) -> None:
+        self._name = name
         self._start_command = start_command
         self._access = access
         self._waiting: _Shell | None = None
@@ -51,7 +52,8 @@ class Shells:
         start = partial(self._start_command, connection)
         quoted = " ".join(map(quote_argument, arguments))
         if secret := self._access.sudo_password:
-            process = await start_root_shell(start, self._access, secret.get_secret_value(), quoted)
+            password = secret.get_secret_value()
+            process = await start_root_shell(start, self._name, self._access, password, quoted)
         else:
             shell = "bash -s" if self._access.user == "root" else "sudo -n bash -s"
             process = await start(f"{shell} -- {quoted}" if quoted else shell)

@@ -7,16 +7,18 @@ So they take turns, and a local file records a rejected password.
 import asyncio
 import hashlib
 import os
-import re
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import IO
 
+from etcd_cluster.advice.errors import UnreachableError
+from etcd_cluster.advice.failure import THIS_MACHINE, Failure
 from etcd_cluster.local.state_home import state_home, try_flock
+from etcd_cluster.ssh.errors import Stage
 from etcd_cluster.ssh.library import asyncssh
-from etcd_cluster.ssh.no_shell import NOT_IN_SUDOERS, no_shell_reason
+from etcd_cluster.ssh.no_shell import WrongPasswordError, has_known_cause, no_shell_error
 from etcd_cluster.state.desired import SshAccess
 
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
@@ -25,28 +27,21 @@ EXPIRED = "password is expired"  # then sudo waits for a new one
 ROOT_SHELL = f"""bash -c 'echo {READY} >&2; exec bash -s -- "$@"' bash"""
 MINUTES = 15  # how long pam_faillock remembers a wrong password
 ENDING = 2.0  # seconds until a killed sudo has ended
-NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
 CORRECT_PASSWORD = "Correct the secret ssh.{} (other commands get it from 'pulumi up')"  # noqa: S105
-SHOWN = 300  # characters
 
 Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]
 
 
-class SudoError(Exception):
-    """sudo did not start a shell. The SSH connection still works."""
-
-    def __init__(self, reason: str, refusal_file: str = "") -> None:
-        super().__init__(reason)
-        self.refusal_file = refusal_file  # set only if the password is wrong
-
-
 async def start_root_shell(
-    start: Start, access: SshAccess, password: str, arguments: str
+    start: Start, name: str, access: SshAccess, password: str, arguments: str
 ) -> asyncssh.SSHClientProcess[str]:
-    """Start a root shell with sudo and return it before it reads any input, or raise SudoError."""
+    """Start a root shell with sudo and return it before it reads any input.
+
+    Raise UnreachableError if sudo starts none.
+    """
     # Long enough to detect a changed password, but too short to recover the password from.
     mark = hashlib.sha256(f"{access.host_key}{password}".encode()).hexdigest()[:4]
-    async with _refusal_file(access) as file:
+    async with _refusal_file(name, access) as file:
         age = time.time() - os.fstat(file.fileno()).st_mtime
         was_refused = file.read() == mark and age < MINUTES * 60
         options = "-n" if was_refused else f"-S -p {PROMPT}"
@@ -62,28 +57,31 @@ async def start_root_shell(
                 await _kill(process)
         if printed.endswith(f"{READY}\n"):
             return process
-        if printed.endswith(EXPIRED):
-            raise SudoError(no_shell_reason(access.user, printed.strip()[-SHOWN:], ""))
-        if process.returncode is None and not printed.endswith(PROMPT):
+        if process.returncode is None and not printed.endswith((PROMPT, EXPIRED)):
             raise ConnectionError("the connection was lost while sudo ran")
-        if has_asked and not NOT_ALLOWED.search(printed):
+        if has_known_cause(printed) or not (has_asked or was_refused):
+            raise no_shell_error(name, access.user, printed)
+        if has_asked:
             file.truncate(0)
             file.write(mark)
-        elif not was_refused:
-            raise SudoError(no_shell_reason(access.user, printed.strip()[-SHOWN:], NOT_IN_SUDOERS))
         key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
-        reason = wrong_password_text(access.user, CORRECT_PASSWORD.format(key), file.name)
-        raise SudoError(reason, file.name)
+        failure = Failure(
+            name,
+            Stage.SHELL,
+            f"sudo does not accept the password of {access.user}",
+            printed.removesuffix(PROMPT) if has_asked else "",
+            advice=wrong_password_advice(CORRECT_PASSWORD.format(key), file.name),
+        )
+        raise WrongPasswordError(failure, file.name)
 
 
-def wrong_password_text(user: str, fix: str, file: str) -> str:
-    """Return the message for a rejected sudo password. Deleting `file` allows a new attempt."""
+def wrong_password_advice(fix: str, file: str) -> str:
+    """Return the advice for a rejected sudo password. Deleting `file` allows a new attempt."""
     if Path(file).is_relative_to(Path.home()):
         file = f"~/{Path(file).relative_to(Path.home())}"
     return (
-        f"sudo does not accept the password of {user}. {fix}. "
-        f"To avoid a locked account, this password is not tried again for {MINUTES} minutes, "
-        f"or until you delete {file}"
+        f"{fix}. To avoid a locked account, this password is not tried again for {MINUTES} "
+        f"minutes, or until you delete {file}"
     )
 
 
@@ -105,18 +103,17 @@ async def _kill(process: asyncssh.SSHClientProcess[str]) -> None:
 
 
 @asynccontextmanager
-async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
+async def _refusal_file(name: str, access: SshAccess) -> AsyncIterator[IO[str]]:
     """Yield the exclusively locked file that records a rejected password for this user and host."""
-    name = hashlib.sha256(f"{access.user} {access.host_key}".encode()).hexdigest()[:16]
-    path = state_home() / "sudo" / name
+    digest = hashlib.sha256(f"{access.user} {access.host_key}".encode()).hexdigest()[:16]
+    path = state_home() / "sudo" / digest
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         file = path.open("a+", errors="replace")
     except OSError as error:
-        raise SudoError(
-            f"{path} on this machine cannot be written: {error.strerror}. "
-            "Check its permissions and the free space, or set XDG_STATE_HOME to another folder"
-        ) from None
+        advice = "Make it writable, or set XDG_STATE_HOME to another folder"
+        failure = Failure(THIS_MACHINE, f"writing {path}", str(error.strerror), advice=advice)
+        raise UnreachableError(name, failure, refused=True) from None
     with file:
         while not try_flock(file):  # noqa: ASYNC110  the holder can be another process
             await asyncio.sleep(0.02)

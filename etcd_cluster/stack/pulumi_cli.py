@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from threading import Thread
 
+from etcd_cluster.advice.failure import THIS_MACHINE, Failure
 from etcd_cluster.stack.checkpoint import read_between_writes
 from etcd_cluster.stack.passphrase import ask_after, passphrase_variables, typed_passphrase
 from etcd_cluster.stack.pulumi_arguments import CONFIG_FILE
@@ -92,6 +93,11 @@ def run_pulumi(
             _shared_reads[key] = _start_read(key[1:], key[0])
 
 
+def pulumi_failure(printed: str) -> Failure:
+    """Return the failure of a call of Pulumi that has `printed` this error."""
+    return Failure(THIS_MACHINE, "Pulumi", output=printed.strip().removeprefix("error: "))
+
+
 def _run(
     arguments: tuple[str, ...],
     stack: str,
@@ -135,7 +141,7 @@ def _run_until(
         stdin=pipe,
         stdout=pipe,
         stderr=pipe,
-        text=True,
+        encoding="utf-8",
         env=environment,
         start_new_session=is_detached,
     ) as process:

@@ -13,7 +13,7 @@ from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.stack.checkpoint import BEING_WRITTEN
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
-from etcd_cluster.stack.pulumi_cli import TIMED_OUT, run_pulumi
+from etcd_cluster.stack.pulumi_cli import TIMED_OUT, pulumi_failure, run_pulumi
 
 
 def _repair(text: str) -> ByHand:
@@ -49,7 +49,7 @@ KNOWN: tuple[tuple[str, str, Action], ...] = (
 def unreadable_error(subject: str, printed: str) -> OperationError:
     """Return the error that says why `subject` cannot be read, given what Pulumi has `printed`."""
     _, reason, action = next(known for known in KNOWN if re.search(known[0], printed))
-    reason = reason or printed.strip().removeprefix("error: ")
+    reason = reason or pulumi_failure(printed).evidence
     fix = [fix_option(action, AGAIN)]
     if "no stack named" in printed and (backend := _printable_backend()):
         reason += f" in the backend {backend}"

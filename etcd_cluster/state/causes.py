@@ -322,6 +322,15 @@ def _lost_files_cause(host: ObservedHost) -> Cause | None:
 
 def unknown_cause(host: ObservedHost, observation: Observation) -> Cause:
     """Describe an etcd that does not answer and has no known cause."""
+    if host.unit.is_queued and (units := host.unit.busy_units):
+        text = with_commands(
+            f"on {host.name}, let that unit finish, or stop it. To see what it does, run as root",
+            shlex.join(["systemctl", "status", "--", *units]),
+        )
+        problem = (
+            f"etcd waits for other units to start, and systemd is busy with {', '.join(units)}"
+        )
+        return _cause_with_fix(problem, by_hand_on(host.name, "finish_unit", text))
     error = host.complaint or last_error(host)
     if not error and host.unit.has_failed and not host.journal:
         error = "the journal is empty for this start"

@@ -2,6 +2,7 @@
 
 import hashlib
 import re
+import shlex
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
@@ -14,7 +15,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
 from etcd_cluster.config import limits as configured
 from etcd_cluster.config.preflight import Check
-from etcd_cluster.etcd.members import Member, Ports
+from etcd_cluster.etcd.members import Member, Ports, url_host
 from etcd_cluster.state.authorities import Rotation
 
 DIRECTORY_NAME = re.compile(r"[\w.+-]+")
@@ -24,13 +25,14 @@ WITH_FORMER = "-former"
 AS_REVISION = Field(
     validation_alias=AliasChoices("revision", "file_set"), serialization_alias="revision"
 )
+SSH_PORT = 22
 
 
 class SshAccess(Record):
     """SSH access to a host. Without `private_key`, the operator's own keys are used."""
 
     address: str
-    port: int = 22
+    port: int = SSH_PORT
     user: str
     host_key: str  # "ssh-ed25519 AAAA...": pinned, never learned
     private_key: SecretStr | None = None
@@ -47,6 +49,26 @@ class SshAccess(Record):
     def with_jump_hosts(self) -> tuple[SshAccess, ...]:
         """The SSH settings of this host, followed by those of its jump hosts."""
         return (self, *self.jump.with_jump_hosts) if self.jump else (self,)
+
+    @property
+    def check_command(self) -> str:
+        """The command with which a user sees each stage of a login to this host, up to sudo.
+
+        It is empty if the route has a proxy command, because that can contain a secret.
+        """
+        if any(hop.proxy_command for hop in self.with_jump_hosts):
+            return ""
+        words = ["ssh", "-v"]
+        if jumps := self.with_jump_hosts[:0:-1]:
+            hops = (f"{hop.user}@{url_host(hop.address)}:{hop.port}" for hop in jumps)
+            words += ["-J", ",".join(hops)]
+        if self.port != SSH_PORT:
+            words += ["-p", str(self.port)]
+        login = f"{self.user}@{self.address}"
+        if self.sudo_password:
+            return shlex.join([*words, "-t", login, "sudo", "true"])
+        sudo = [] if self.user == "root" else ["sudo", "-n"]
+        return shlex.join([*words, login, *sudo, "true"])
 
 
 class FileSet(Record):

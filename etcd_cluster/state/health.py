@@ -77,7 +77,7 @@ def unreachable_issue(
     host = next((host for host in observation.unreachable if host.name == target.name), None)
     if host is None:
         return HealthIssue(member=target.name, message="the host was not checked")
-    problem = "no access to the host" if host.refused and not host.host_of else host.problem
+    problem = host.problem
     if host.vote == "votes":
         problem = f"etcd serves clients, but {problem}"
     elif host.etcd_answers:

@@ -8,7 +8,7 @@ from typing import Literal
 
 from pydantic import Field, computed_field
 
-from etcd_cluster.advice.errors import SLOW_HOST
+from etcd_cluster.advice.errors import NO_ACCESS, SLOW_HOST
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.common.record import Record
@@ -41,6 +41,7 @@ class Unit(Record):
     result: str = "success"
     restarts: int = 0
     has_job: bool = Field(default=False, exclude=True)  # systemd is starting or stopping the unit
+    busy_units: tuple[str, ...] = Field(default=(), exclude=True)  # then: those with a running job
 
     @property
     def is_started(self) -> bool:
@@ -376,6 +377,8 @@ class Unreachable(Record):
             return "another host answers"
         if self.has_login:
             return SLOW_HOST
+        if self.refused or self.closes_connections:
+            return NO_ACCESS
         return "the host cannot be checked" if self.has_run_script else "the host is unreachable"
 
 

@@ -17,13 +17,14 @@ from etcd_cluster.advice.actions import (
 )
 from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_fixes import add_again_action
 from etcd_cluster.state.mixups import mixup_fix
 from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.vms import VmState
 
-USUAL_DELAYS = "a high load, a hanging disk, or a sudo that waits for DNS or LDAP"
+SEE_WITH_SSH = "This command shows each stage of the connection"
 # For a cluster whose keys are arguments in a program.
 RECORD_LOGIN = fix_option(
     UP_WITHOUT_PREVIEW,
@@ -70,7 +71,7 @@ def bring_back_option(
     if silent:
         actions.append(BringBack(members=silent))
     if slow:
-        text = f"on {', '.join(slow)}, remove the cause of the delay, such as {USUAL_DELAYS}"
+        text = f"on {', '.join(slow)}, remove the cause of the delay"
         actions.append(ByHand(task="speed_up_host", text=text, members=slow))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured, desired))  # needed to configure their keys
@@ -83,7 +84,9 @@ def bring_back_option(
         return fix_option(*actions, REFRESH, UP, note=note)
     if again:
         actions.append(AGAIN)
-    return fix_option(*actions)
+    targets = (one for one in (*desired.members, *desired.departed) if one.name in (*silent, *slow))
+    check = next((one.host.check_command for one in targets), "")
+    return fix_option(*actions, note=check and with_commands(SEE_WITH_SSH, check))
 
 
 def options_if_still_away(
@@ -91,7 +94,7 @@ def options_if_still_away(
 ) -> Fix:
     """Return alternatives to `bring_back_option`: wait longer for slow hosts, replace others.
 
-    A host whose etcd answers is not lost, so it has no alternative.
+    A host whose member may be running is not lost, so it has no alternative.
     """
     lost = [host.name for host in map(observation.unreachable_host, names) if _may_be_lost(host)]
     replace = _replace_lost_fix(observation, desired, lost) if lost else ()
@@ -102,11 +105,12 @@ def options_if_still_away(
 
 
 def _may_be_lost(host: Unreachable) -> bool:
-    return not (host.has_login or host.etcd_answers)
+    """Return whether the evidence allows a loss: its member is down, or nothing answers."""
+    return not (host.has_login or host.may_be_running)
 
 
 def has_only_lost_hosts(observation: Observation) -> bool:
-    """Return whether advice may give up all unreachable hosts: none is slow or runs etcd."""
+    """Return whether advice may give up all unreachable hosts."""
     return all(map(_may_be_lost, observation.unreachable))
 
 

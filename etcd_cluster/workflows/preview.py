@@ -12,7 +12,7 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.local.terminal import is_terminal
 from etcd_cluster.review.review import FOLDER_VARIABLE, Review, markdown_block, markdown_text
 from etcd_cluster.stack.export import export_stack
-from etcd_cluster.stack.pulumi_cli import run_pulumi
+from etcd_cluster.stack.pulumi_cli import pulumi_failure, run_pulumi
 from etcd_cluster.stack.unreadable import unreadable_error
 
 
@@ -78,7 +78,7 @@ def review_stack(stack: str, cluster: str) -> tuple[StackReview, int]:
     diagnostics = printed.get("diagnostics", ())
     errors = _messages(diagnostics, "error")
     if process.returncode != 0 and not errors:
-        errors = [process.stderr.strip().removeprefix("error: ")]
+        errors = [pulumi_failure(process.stderr).evidence]
     result = StackReview(
         stack=stack,
         reviews=reviews if errors else _chosen(reviews, stack, cluster),

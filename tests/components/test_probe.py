@@ -52,7 +52,7 @@ def test_a_failed_check_is_a_warning_and_the_preview_continues(
     monkeypatch.setattr(roster, "observe", fails)
     assert look() is None
     output = capsys.readouterr().err
-    assert "was not checked: m1: health failed on the host (exit code 66): no space left" in output
+    assert "was not checked: m1: the script 'health' failed (exit code 66): no space left" in output
 
 
 def test_hosts_that_refuse_the_login_are_not_reported_as_a_missing_cluster(

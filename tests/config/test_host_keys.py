@@ -8,7 +8,7 @@ import pytest
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
-from etcd_cluster.ssh.auth import connect_options
+from etcd_cluster.ssh.auth import host_key_options
 from etcd_cluster.state.desired import SshAccess
 from tests.config.fixtures import FakeFiles, base, changed
 from tests.helpers.needs import require_programs
@@ -36,7 +36,7 @@ def test_a_key_that_hosts_in_fips_mode_have_is_accepted_and_used_for_connections
     key = created(tmp_path, *kind)
     assert stored(key) == " ".join(key.split()[:2])
     access = SshAccess(address="192.0.2.1", user="root", host_key=stored(key))
-    assert connect_options(access)["server_host_key_algs"] == [key.split()[0]]
+    assert host_key_options(access)["server_host_key_algs"] == [key.split()[0]]
 
 
 def test_an_rsa_key_is_an_error_because_new_versions_of_openssh_refuse_it(tmp_path: Path) -> None:

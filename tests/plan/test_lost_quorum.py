@@ -34,7 +34,8 @@ def test_a_preview_that_cannot_plan_names_the_command_too() -> None:
     found = preview(alone(), desired)
     assert found.blind == "m2, m3: no route to host"
     bring_back = "Make the hosts of m2, m3 reachable, then run the command again."
-    assert found.advice == f"{bring_back}\n{printed(alone(), desired)}"
+    check = "This command shows each stage of the connection:\n  ssh -v root@192.0.2.2 true"
+    assert found.advice == f"{bring_back}\n{check}\n{printed(alone(), desired)}"
 
 
 def test_the_data_come_from_the_member_that_has_applied_the_most() -> None:

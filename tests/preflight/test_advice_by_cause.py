@@ -1,51 +1,43 @@
 """Where one symptom has several usual causes, each has its own advice."""
 
-import socket
-
-import asyncssh
 import pytest
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.preflight.advice import download_advice, login_advice, reach_advice
-from etcd_cluster.ssh.attempts import Attempts
-from etcd_cluster.ssh.auth import NO_KEY, NoAccessError, failure_kind, jump_host_error
-from etcd_cluster.ssh.no_shell import NO_SUDO, no_shell_reason
+from etcd_cluster.ssh.no_shell import no_shell_error
 from tests.helpers.host_facts import wanted
 
 TARGET = wanted().members[0]
 
 
-@pytest.mark.parametrize(
-    ("error", "advice"),
-    [
-        (socket.gaierror(-2, "Name or service not known"), "name resolution"),
-        (TimeoutError(), "firewalls"),
-        (ConnectionRefusedError(), "sshd listens at 192.0.2.1 port 22"),
-        (ConnectionResetError(), "log of sshd"),
-        (asyncssh.PermissionDenied("denied"), "authorized_keys"),
-        (asyncssh.HostKeyNotVerifiable("not trusted"), "the right machine"),
-        (NoAccessError(NO_KEY), "key available on this machine"),
-        (jump_host_error(TARGET.host, OSError(113, "")), "this host was not tried"),
-    ],
-)
-def test_a_failed_login(error: Exception, advice: str) -> None:
-    kind = failure_kind(Attempts(is_vm=False).reason(error, 5))
-    assert advice in login_advice(kind, TARGET)
+def test_a_failed_login_gets_the_command_that_shows_it_but_never_a_proxy_command() -> None:
+    assert "\n  ssh -v root@192.0.2.1 true\n" in login_advice(TARGET)
+    jump = copy_with(TARGET.host, address="2001:db8::1", user="hop")
+    host = copy_with(TARGET.host, user="admin", port=2222, jump=jump)
+    assert host.check_command == "ssh -v -J 'hop@[2001:db8::1]:22' -p 2222 admin@192.0.2.1 sudo -n true"
+    behind_proxy = copy_with(host, jump=copy_with(jump, proxy_command="connect --token secret"))
+    assert "secret" not in login_advice(copy_with(TARGET, host=behind_proxy))
+
+
+def test_an_unknown_reason_for_a_missing_root_shell_is_only_quoted() -> None:
+    error = no_shell_error("m1", "admin", "sudo: unable to open /etc/sudoers\n", 1)
+    assert error.reason == "starting a root shell failed (exit code 1): sudo: unable to open /etc/sudoers"
 
 
 @pytest.mark.parametrize(
     ("output", "advice"),
     [
         ("sudo: a password is required", "NOPASSWD"),
-        ("bash: line 1: sudo: command not found", "install sudo"),
-        ("sudo: bash: command not found", "install bash"),
+        ("bash: line 1: sudo: command not found", "has no sudo"),
+        ("sudo: bash: command not found", "Install bash"),
         ("sudo: sorry, you must have a tty to run sudo", "requiretty"),
         ("This account is currently not available.", "login shell"),
-        ("WARNING: Your password has expired.", "change it"),
+        ("WARNING: Your password has expired.", "Change it"),
         ('Please login as the user "debian" rather than the user "root".', "the user that it names"),
     ],
 )
 def test_a_login_without_a_root_shell(output: str, advice: str) -> None:
-    assert advice in no_shell_reason("admin", output, NO_SUDO)
+    assert advice in no_shell_error("m1", "admin", output).reason
 
 
 @pytest.mark.parametrize(

@@ -25,7 +25,7 @@ def test_with_a_running_cluster_an_error_stops_only_its_own_member() -> None:
 def test_an_unreachable_host_is_a_finding() -> None:
     [found] = bad(unreachable())
     assert (found.host, found.check, found.level, found.found) == ("m1", "ssh", "error", "the host is unreachable")
-    assert "'root' can log in at 192.0.2.1 port 22" in found.fix
+    assert "ssh -v root@192.0.2.1 true" in found.fix
 
 
 def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None:

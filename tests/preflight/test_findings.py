@@ -9,7 +9,6 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.preflight.evaluate import all_findings
 from etcd_cluster.preflight.facts import Reach, UnreachableHost
 from etcd_cluster.preflight.finding import findings_table
-from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.state.desired import DesiredLimits
 from etcd_cluster.state.packets import PacketLoss
 from tests.helpers.host_facts import GIB, bad, look, wanted
@@ -243,7 +242,7 @@ def test_a_vm_may_lack_nftables_until_it_has_a_member(marks: tuple[str, ...], le
 
 def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:
     why = "the host is unreachable: Network is unreachable"
-    no_route = UnreachableHost(why=why, refuses=False, kind=FailureKind.NO_ROUTE)
+    no_route = UnreachableHost(why=why, refuses=False)
     [found, *_] = all_findings(wanted(), copy_with(look(), hosts={}, unreachable={"m1": no_route}))
     assert "`ssh_address`" in found.fix
     assert "log in" not in found.fix

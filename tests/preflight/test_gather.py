@@ -69,7 +69,11 @@ def findings(url: str = "", **first: str):
 @pytest.mark.parametrize("question", ["facts", "clock", "listen"])
 def test_a_script_that_dies_is_an_error_of_its_host(question: str) -> None:
     [found] = findings(dies_at=question)
-    assert (found.host, found.level, found.found) == ("m1", "error", "the script 'preflight' failed: no memory")
+    assert (found.host, found.level, found.found) == (
+        "m1",
+        "error",
+        "the script 'preflight' failed (exit code 1): no memory",
+    )
     assert "log in" not in found.fix
 
 

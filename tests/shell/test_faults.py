@@ -9,11 +9,12 @@ import pytest
 
 from etcd_cluster.advice.actions import UP, Again
 from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.advice.failure import OUTPUT_LENGTH
 from etcd_cluster.advice.faults import FAULT_KINDS, OTHER_SOURCE, Fault, reported_fault
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.shell import library
 from etcd_cluster.ssh.script import FOLDER
-from etcd_cluster.ssh.session import ERROR_LENGTH, error_text, script_error
+from etcd_cluster.ssh.session import script_error
 from etcd_cluster.workflows.restore import script_errors
 from tests.helpers.directory import Place
 
@@ -47,8 +48,8 @@ def test_each_fault_has_a_sentence_with_its_values_and_each_sentence_is_used() -
 
 
 def test_no_script_of_a_command_prints_an_error_of_its_own() -> None:
-    [line] = set(re.findall(".*>&2.*", SCRIPTS))
-    assert "etcd-cluster: fault" in line
+    lines = set(re.findall(".*>&2.*", SCRIPTS))
+    assert sorted(re.search(r"etcd-cluster: (\w+)", line)[1] for line in lines) == ["failed", "fault"]
 
 
 @pytest.mark.parametrize(
@@ -61,13 +62,19 @@ def test_a_value_arrives_as_it_is(value: str) -> None:
     assert (done.returncode, done.stdout, reported_fault(done.stderr)) == (66, "", fault)
 
 
+def error_text(stderr: str) -> str:
+    return script_error("m1", "stop", 1, stderr).stderr
+
+
 def test_other_output_stays_around_the_sentence() -> None:
     stderr = "no line end: etcd-cluster: fault restored_data_deleted path=/a%20b\nrm: busy\n"
     assert error_text(stderr) == "no line end: /a b does not exist any more\nrm: busy"
 
 
 def test_a_long_value_is_cut_after_the_fault_is_read() -> None:
-    assert error_text(f"etcd-cluster: fault etcd_error output={'%20a' * ERROR_LENGTH}\n") == " a" * (ERROR_LENGTH // 2)
+    assert error_text(f"etcd-cluster: fault etcd_error output={'%20a' * OUTPUT_LENGTH}\n") == " a" * (
+        OUTPUT_LENGTH // 2
+    )
 
 
 @pytest.mark.parametrize("stderr", ["etcd-cluster: fault no_nft_here path=/a", "it failed. Run 'pulumi up'"])

@@ -75,7 +75,7 @@ def test_a_host_can_be_reached_through_a_jump_host() -> None:
 
 
 def test_a_jump_host_with_another_host_key_than_expected_is_named() -> None:
-    with pytest.raises(UnreachableError, match=r"the jump host 127\.0\.0\.1 .* which may be an attack") as failed:
+    with pytest.raises(UnreachableError, match=r"on the jump host 127\.0\.0\.1: .* which may be an attack") as failed:
         through(HOST)
     assert failed.value.exists  # so `vacate` does not leave etcd on the host
 
@@ -166,7 +166,7 @@ def test_the_error_for_a_user_without_sudo_has_a_fix(tmp_path: Path, monkeypatch
         async with server(HOST) as port:
             fix_option = copy_with(access(port, HOST, private(USER)), user="plain")
             with pytest.raises(
-                UnreachableError, match=r"plain cannot use sudo without a password: allow this in sudoers"
+                UnreachableError, match=r"plain cannot use sudo without a password .* Allow this in sudoers"
             ):
                 await log_in(fix_option)
 

@@ -17,6 +17,7 @@ from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 from tests.helpers.ssh_shell import serve
+from tests.ssh import servers
 from tests.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public
 
 
@@ -52,7 +53,7 @@ def with_host(use: Callable[[Connections], Coroutine[Any, Any, None]], **given: 
 
 def test_a_failed_script_is_reported_with_its_exit_code_and_error_output() -> None:
     async def use(hosts: Connections) -> None:
-        with pytest.raises(ScriptError, match=r"etcdctl failed on the host \(exit code \d+\)") as failed:
+        with pytest.raises(ScriptError, match=r"the script 'etcdctl' failed \(exit code \d+\)") as failed:
             await hosts.run("m1", Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"}))
         assert "/nowhere/lock" in failed.value.stderr
 
@@ -86,7 +87,9 @@ def test_a_host_that_does_not_answer_is_reported_with_the_waiting_time(monkeypat
         access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=private(OTHER))
         target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
         async with Connections((target,), DesiredLimits(connect=1, observe=0.8)) as hosts:
-            with pytest.raises(UnreachableError, match="m1: the host is unreachable: no answer to SSH within 1 s"):
+            with pytest.raises(
+                UnreachableError, match=r"m1: the host is unreachable: .* failed: no answer to SSH within 1 s"
+            ):
                 await hosts.run("m1", Script("observe"))
 
     with socket.create_server((LOOPBACK, 0)) as mute:
@@ -105,7 +108,7 @@ def test_a_host_with_another_host_key_than_expected_is_an_error() -> None:
 
 def test_a_rejected_key_is_reported() -> None:
     async def use(hosts: Connections) -> None:
-        with pytest.raises(UnreachableError, match="m1: no access to the host: the host rejects the SSH user or key"):
+        with pytest.raises(UnreachableError, match="m1: no access to the host: the SSH login failed: the host rejects"):
             await hosts.run("m1", Script("observe"))
 
     with_host(use, key=OTHER)
@@ -129,7 +132,9 @@ def test_a_closed_port_is_reported_as_connection_refused() -> None:
 
     async def run() -> None:
         async with Connections((target,), DesiredLimits(), patience=0) as hosts:
-            with pytest.raises(UnreachableError, match="m1: the host is unreachable: Connection refused"):
+            with pytest.raises(
+                UnreachableError, match="m1: the host is unreachable: the TCP connection failed: Connection refused"
+            ):
                 await hosts.run("m1", Script("observe"))
 
     asyncio.run(run())
@@ -143,7 +148,7 @@ def test_a_session_answers_questions_until_it_ends() -> None:
             assert float(await session.ask("clock", 20)) > 0
         finally:
             await session.end()
-        with pytest.raises(ScriptError, match="m1: preflight failed on the host"):
+        with pytest.raises(ScriptError, match="m1: the script 'preflight' failed"):
             await session.ask("clock", 20)
 
     with_host(use)
@@ -194,6 +199,23 @@ def test_a_host_that_was_silent_for_the_whole_limit_is_not_waited_for_again() ->
                 await hosts.run("m1", Script("clock"))
 
     # With a full queue, the kernel drops further requests.
+    with socket.create_server((LOOPBACK, 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+        asyncio.run(run(full.getsockname()[1]))
+
+
+@pytest.mark.slow
+def test_the_next_connections_of_a_run_only_glance_at_a_silent_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run(port: int) -> None:
+        member = servers.target("m1", port)
+        for seconds in (0.2, 3600):
+            monkeypatch.setattr(connections, "ATTEMPT", seconds)
+            async with (
+                asyncio.timeout(60),
+                Connections((member,), DesiredLimits(observe=1), 0) as hosts,
+            ):
+                with pytest.raises(UnreachableError, match="no answer to SSH"):
+                    await hosts.run("m1", Script("clock"))
+
     with socket.create_server((LOOPBACK, 0), backlog=0) as full, socket.create_connection(full.getsockname()):
         asyncio.run(run(full.getsockname()[1]))
 

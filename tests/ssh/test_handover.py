@@ -15,8 +15,8 @@ from tests.ssh.servers import HOST, OTHER, USER, access, private, run, server
 def logins(monkeypatch: pytest.MonkeyPatch) -> list[asyncssh.SSHClientConnection]:
     made, connect = [], asyncssh.connect
 
-    async def counted(**options: object) -> asyncssh.SSHClientConnection:
-        made.append(await connect(**options))
+    async def counted(*place: object, **options: object) -> asyncssh.SSHClientConnection:
+        made.append(await connect(*place, **options))
         return made[-1]
 
     monkeypatch.setattr(asyncssh, "connect", counted)

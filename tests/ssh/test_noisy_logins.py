@@ -46,7 +46,7 @@ def with_host(use: Callable[[Connections], Coroutine[Any, Any, None]], user: str
 
 def test_a_warning_of_sudo_is_not_reported_as_missing_permission(there: Path) -> None:
     async def use(hosts: Connections) -> None:
-        with pytest.raises(ScriptError, match="etcdctl failed on the host") as failed:
+        with pytest.raises(ScriptError, match="the script 'etcdctl' failed") as failed:
             await hosts.run("m1", FAILING)
         assert "/nowhere/lock" in failed.value.stderr
         assert "sudo" not in failed.value.stderr

@@ -8,8 +8,10 @@ import asyncssh
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
-from etcd_cluster.ssh.attempts import Attempts
+from etcd_cluster.advice.failure import Failure
+from etcd_cluster.ssh.attempts import DROPS, Attempts
 from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.ssh.errors import SshError, Stage
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 from etcd_cluster.workflows.members.vacate import uninstall_etcd
@@ -90,7 +92,7 @@ def test_a_new_vm_may_refuse_the_login_until_cloud_init_has_run() -> None:
 @pytest.mark.slow
 def test_the_first_refusal_stays_the_reason_when_the_host_closes_later_connections() -> None:
     sshd = Sshd()
-    ask(sshd, fails(UnreachableError, "no access to the host: the host rejects"), patience=1.5, is_vm=True)
+    ask(sshd, fails(UnreachableError, "the SSH login failed: the host rejects"), patience=1.5, is_vm=True)
     assert sshd.connections == 2
 
 
@@ -98,14 +100,14 @@ def test_etcd_is_not_left_on_a_host_that_closes_connections() -> None:
     async def use(hosts: Connections) -> None:
         await uninstall_etcd("m1", desired(1), hosts)
 
-    with pytest.raises(UnreachableError, match=r"sshd or fail2ban blocks this machine; wait .*\nThen run the command"):
+    with pytest.raises(UnreachableError, match=r"the host closed the connection\nThen run the command"):
         ask(Sshd(refuses=0), use)
 
 
 def test_logins_to_a_vm_never_add_up_to_a_penalty_of_sshd() -> None:
     attempts, now, expires = Attempts(is_vm=True), 0.0, 0.0
     for _ in range(20):
-        attempts.add(asyncssh.PermissionDenied(""))
+        attempts.add(SshError(Failure("m1", Stage.LOGIN), refused=True))
         expires = max(now, expires) + PENALTY
         assert expires - now < ACTIVE
         now += attempts.pause
@@ -114,13 +116,13 @@ def test_logins_to_a_vm_never_add_up_to_a_penalty_of_sshd() -> None:
 def test_attempts_become_rare_enough_for_ufw_limit() -> None:
     attempts, made = Attempts(is_vm=False), [0.0]
     for _ in range(20):
-        attempts.add(ConnectionRefusedError())
+        attempts.add(SshError(Failure("m1", Stage.CONNECTION)))
         made.append(made[-1] + attempts.pause)
     assert len([moment for moment in made if made[-1] - moment <= 30]) <= 5
-    assert "ufw or fail2ban blocks this machine" in str(attempts.reason(ConnectionRefusedError(), 15))
 
 
-def test_a_host_that_answered_before_may_be_blocked() -> None:
-    known = Attempts(is_vm=False, answered=True)
-    assert "a firewall blocks this machine" in str(known.reason(TimeoutError(), 5))
-    assert str(Attempts(is_vm=False).reason(TimeoutError(), 5)) == "no answer to SSH within 5 s"
+def test_connections_that_a_busy_sshd_drops_are_repeated_but_not_for_ever() -> None:
+    ask(Sshd(refuses=0, accepts_from=DROPS), fails(ScriptError, "exit code"))
+    sshd = Sshd(refuses=0)
+    ask(sshd, fails(UnreachableError, "the host closed the connection", times=3))
+    assert sshd.connections == DROPS

@@ -248,3 +248,10 @@ def test_a_voter_that_never_started_needs_no_restore_if_the_others_are_enough() 
         seen = changed(seen, name, entries=None, unstarted_voters=(URL,))
     assert str(plan(seen, DESIRED)[0]) == "start m3 (not running)"
     assert URL in health_issues(seen, DESIRED)[0].message
+
+
+def test_the_unit_that_holds_back_the_start_is_named() -> None:
+    unit = copy_with(STOPPED, has_job=True, busy_units=("wait-for-vpn.service",))
+    [issue, *_] = health_issues(changed(HEALTHY, "m2", **SILENT, unit=unit), DESIRED)
+    assert "systemd is busy with wait-for-vpn.service" in issue.message
+    assert "systemctl status -- wait-for-vpn.service" in str(issue.fix[0])

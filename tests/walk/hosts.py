@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from typing import Self
 
 from etcd_cluster.advice.errors import LOGIN_WORKED, UnreachableError
-from etcd_cluster.ssh.auth import OTHER_HOST_KEY, REJECTED
-from etcd_cluster.ssh.failure_kinds import FailureKind
+from etcd_cluster.ssh.dial import CLOSED, COMPARE_HOST_KEY, OTHER_HOST_KEY, REJECTED
 from etcd_cluster.ssh.no_shell import no_shell_error
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredMember
@@ -117,15 +116,15 @@ class Connections:
         if machine.power != "on":
             return UnreachableError(name, "no route to host")
         if machine.login == "closes connections":
-            return UnreachableError(name, "the host closes connections", exists=True, kind=FailureKind.CLOSED_BY_HOST)
+            return UnreachableError(name, CLOSED, exists=True)
         if not place.uri and self._logins[name].host_key != host_key(place.name, machine.key):
-            return UnreachableError(name, OTHER_HOST_KEY, has_other_host_key=True)
+            return UnreachableError(name, f"{OTHER_HOST_KEY}. {COMPARE_HOST_KEY}", has_other_host_key=True)
         if machine.login == "is slow":
             is_late = (seconds or LIMITS["step"]) < SLOW
             return UnreachableError(name, f"{LOGIN_WORKED} the script did not end", is_slow=True) if is_late else None
         if machine.login == "rejects sudo":
             return no_shell_error(name, "admin", "sudo: a password is required")
-        return UnreachableError(name, REJECTED, refused=True, kind=FailureKind.REJECTED) if machine.login else None
+        return UnreachableError(name, REJECTED, refused=True) if machine.login else None
 
     async def is_port_open(self, name: str, _port: int) -> bool:
         """The operator's machine is in none of the `client_networks`."""

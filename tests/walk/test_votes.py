@@ -73,12 +73,15 @@ def test_an_open_client_port_prevents_destructive_advice_if_no_host_is_read(faul
     assert not gives_up_hosts(command(world, *STATUS))
 
 
-def test_hosts_about_which_nothing_is_known_are_switched_off_before_they_are_given_up() -> None:
+def test_hosts_that_answer_are_not_given_up_although_nothing_is_known_of_their_members() -> None:
     world = failing_logins(REJECTS, *ALL, networks=NETWORKS)
 
-    [bring_back, give_up] = command(world, *STATUS).fix
+    [bring_back] = command(world, *STATUS).fix
 
     assert bring_back.actions[0] == BringBack(members=tuple(ALL))
+    for name in ALL:
+        world.machines[name].power = "off"
+    [_, give_up] = command(world, *STATUS).fix
     assert give_up.actions[0] == SwitchOff(members=tuple(ALL))
 
 

@@ -6,7 +6,8 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.units import MIB
-from etcd_cluster.observe.cluster import observe, received_mebibytes
+from etcd_cluster.observe.cluster import observe
+from etcd_cluster.observe.reception import Reception
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.ssh import etcdctl
 from etcd_cluster.ssh.interface import Hosts
@@ -27,6 +28,7 @@ async def promote_learner(
     """
     is_promoted = False
     reason = "not tried yet"
+    reception = Reception(name, hosts)
 
     async def try_to_promote() -> tuple[HealthIssue, ...]:
         nonlocal is_promoted, reason
@@ -37,7 +39,7 @@ async def promote_learner(
         except ScriptError as error:
             if not any(text in error.stderr for text in etcdctl.NOT_NOW):
                 raise
-            reason = await _refusal_reason(error, name, through, hosts)
+            reason = await _refusal_reason(error, reception, through)
             restarts = await _count_restarts(name, desired, hosts)
             return (HealthIssue(member=name, message=reason, restarts=restarts),)
         is_promoted = True
@@ -49,27 +51,15 @@ async def promote_learner(
         raise await _not_promoted_error(name, reason, desired, hosts) from None
 
 
-async def _refusal_reason(
-    error: ScriptError, name: str, through: ObservedHost, hosts: Hosts
-) -> str:
+async def _refusal_reason(error: ScriptError, reception: Reception, through: ObservedHost) -> str:
     """Return why etcd did not promote a learner: its sync progress, plus any other error."""
     size = through.status.db_size // MIB if through.status else 0
-    progress = progress_text(await received_mebibytes(name, hosts), size)
+    progress = await reception.read_progress(size)
     if BEHIND in error.stderr:
         return progress
     # Use only the last line: the others contain timestamps, which would look like progress.
     last_line = error.stderr.splitlines()[-1]
     return f"{progress}; {last_line.removeprefix('Error: ')}"
-
-
-def progress_text(received: str, size: int) -> str:
-    """Format a learner's progress as "X of Y MiB received", omitting Y once X reaches it.
-
-    etcd grows its file ahead of the data, so the learner can have more than `size`.
-    """
-    if received.isdigit() and int(received) >= size:
-        return f"{received} MiB received"
-    return f"{received} of {size} MiB received"
 
 
 async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:

@@ -16,7 +16,7 @@ from etcd_cluster.local.terminal import is_terminal
 from etcd_cluster.project.init.terminal import ask_secret, tell
 from etcd_cluster.project.own_package import plugin_versions
 from etcd_cluster.stack.passphrase import PASSPHRASE, PASSPHRASE_FILE, passphrase_variables
-from etcd_cluster.stack.pulumi_cli import Finished, run_pulumi
+from etcd_cluster.stack.pulumi_cli import Finished, pulumi_failure, run_pulumi
 
 # Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
 LOCAL_BACKEND = "file://~?metadata=skip"
@@ -48,7 +48,7 @@ def current_backend(project: Mapping[str, Any]) -> str:
     require_pulumi()
     process = run_pulumi("whoami", "--json")
     if process.returncode != 0:
-        reason = process.stderr.strip().removeprefix("error: ")
+        reason = pulumi_failure(process.stderr).evidence
         raise RefusalError(
             f"Pulumi cannot use your login, so nothing was written: {reason}\n"
             "Repair the login until 'pulumi whoami' works, then run the command again.\n"
@@ -185,5 +185,5 @@ def missing_plugins() -> list[str]:
 
 def _require_success(process: Finished, task: str) -> None:
     if process.returncode != 0:
-        reason = process.stderr.strip().removeprefix("error: ")
+        reason = pulumi_failure(process.stderr).evidence
         raise OperationError(f"Pulumi cannot {task}, so nothing was written: {reason}")

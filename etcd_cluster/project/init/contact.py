@@ -2,19 +2,22 @@
 
 import asyncio
 import socket
-from collections.abc import AsyncIterator, Awaitable, Mapping, Sequence
-from contextlib import ExitStack, asynccontextmanager, suppress
-from typing import Any
+from collections.abc import Awaitable, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
 
 from etcd_cluster.advice.errors import OperationError, UnreachableError
+from etcd_cluster.advice.failure import Failure
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.project.init.host_keys import PresentedKey, key_type, wanted_types
 from etcd_cluster.ssh import openssh
-from etcd_cluster.ssh.auth import RSA_SIGNATURES, failure_reason, is_login_refused
+from etcd_cluster.ssh.attempts import Attempts, with_retries
+from etcd_cluster.ssh.auth import RSA_SIGNATURES
 from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.ssh.dial import Attempt, dial
+from etcd_cluster.ssh.errors import SshError, Stage, error_words
 from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.ssh.openssh import Destination, KnownKey
-from etcd_cluster.ssh.proxy import ProxyProcess
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 ANSWER = 10.0  # seconds
@@ -139,19 +142,6 @@ def _own_keys(name: str, host: Destination) -> list[KnownKey]:
     return [entry for entry in known if not entry.is_authority]
 
 
-class _VerifiedKey(asyncssh.SSHClient):
-    """An SSH client that records the host key once asyncssh has verified it."""
-
-    key = ""
-
-    def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
-        self._connection = conn
-
-    def begin_auth(self, _username: str) -> None:
-        if key := self._connection.get_server_host_key():
-            self.key = " ".join(key.export_public_key().decode().split()[:2])
-
-
 async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
     """Return the key in the host's certificate if a CA in known_hosts signed it, otherwise ""."""
     principal = host.key_alias or host.hostname
@@ -162,44 +152,35 @@ async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
         return ""
     lines = [f"@cert-authority * {one.key}\n" for one in known if one.is_authority]
     lines += [f"@revoked * {one.key}\n" for one in known if one.is_revoked]
-    verified = _VerifiedKey()
-    with suppress(OSError, asyncssh.Error):  # without a key, the login is refused
-        async with _connection_options(host, tunnel) as route:
-            connection = await asyncssh.connect(
-                **route,
-                username=host.user,
-                known_hosts="".join(lines).encode(),
-                host_key_alias=principal,
-                server_host_key_algs=[f"{kind}-cert-v01@openssh.com" for kind in wanted_types([])],
-                client_factory=lambda: verified,
-                client_keys=None,
-                preferred_auth="publickey",
-            )
-            connection.abort()
-    return verified.key
+    error = await _try_without_key(
+        host,
+        tunnel,
+        known_hosts="".join(lines).encode(),
+        host_key_alias=principal,
+        server_host_key_algs=[f"{kind}-cert-v01@openssh.com" for kind in wanted_types([])],
+    )
+    return error.presented_key if error and error.failure.stage == Stage.LOGIN else ""
 
 
-@asynccontextmanager
-async def _connection_options(host: Destination, tunnel: Tunnel) -> AsyncIterator[dict[str, Any]]:
-    """Yield the asyncssh options for one short connection, running the proxy command if any."""
-    options = {"host": host.hostname, "port": host.port, "tunnel": tunnel, "config": None}
-    with ExitStack() as stack:
-        if host.proxy_command:
-            proxy = ProxyProcess(bare_access(host))
-            stack.callback(proxy.end)
-            stack.enter_context(proxy.connecting(ANSWER))
-            options["sock"] = proxy.socket
-        async with asyncio.timeout(ANSWER):
-            yield options
+async def _try_without_key(host: Destination, tunnel: Tunnel, **options: object) -> SshError | None:
+    """Connect without offering a key, and return the error, which has the host's key."""
+    attempt = Attempt(host.typed, bare_access(host), tunnel, ANSWER, ANSWER, ANSWER)
+    try:
+        connect = partial(dial, attempt, None, options)
+        (await with_retries(connect, Attempts(is_vm=False), patience=0)).abort()
+    except SshError as error:
+        return error
+    return None
 
 
 def bare_access(host: Destination) -> SshAccess:
-    """Return the host's address, port, user and proxy command, without keys or jump hosts."""
+    """Return the host's address, port, user and route, without keys."""
     return SshAccess(
         address=host.hostname,
         port=host.port,
         user=host.user,
         host_key="",
+        jump=bare_access(host.jump) if host.jump else None,
         proxy_command=host.proxy_command,
     )
 
@@ -207,21 +188,18 @@ def bare_access(host: Destination) -> SshAccess:
 async def _addresses(hostname: str) -> list[str]:
     try:
         entries = await asyncio.get_running_loop().getaddrinfo(hostname, None)
-    except OSError, UnicodeError:
-        raise UnreachableError(hostname, "this name has no address") from None
+    except (OSError, UnicodeError) as error:
+        failure = Failure(hostname, "resolving the name", error_words(error))
+        raise UnreachableError(hostname, failure) from None
     return list(dict.fromkeys(str(entry[4][0]) for entry in entries))
 
 
 async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) -> str:
     """Return the host key for the first of `algorithms` that the host supports."""
-    try:
-        async with _connection_options(host, tunnel) as route:
-            key = await asyncssh.get_server_host_key(**route, server_host_key_algs=list(algorithms))
-    except TimeoutError:
-        raise UnreachableError(host.typed, f"no answer within {ANSWER:g} s") from None
-    except socket.gaierror:
-        raise UnreachableError(host.typed, "this name has no address") from None
-    except (OSError, asyncssh.Error) as error:
-        reason = failure_reason(error)
-        raise UnreachableError(host.typed, reason, refused=is_login_refused(error)) from None
-    return key.export_public_key().decode().strip() if key else ""
+    no_keys: tuple[list[asyncssh.SSHKey], ...] = ([], [], [])
+    error = await _try_without_key(
+        host, tunnel, known_hosts=no_keys, server_host_key_algs=list(algorithms)
+    )
+    if error and not error.has_other_host_key:
+        raise error.unreachable(host.typed)
+    return error.presented_key if error else ""

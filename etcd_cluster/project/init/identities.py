@@ -12,7 +12,7 @@ from etcd_cluster.advice.errors import InvalidInputError, RefusalError
 from etcd_cluster.common.decoding import read_user_text
 from etcd_cluster.config.rules.access import HAS_PASSPHRASE, is_fido_key
 from etcd_cluster.shell.arguments import quote_argument
-from etcd_cluster.ssh.auth import NoAccessError, agent_keys
+from etcd_cluster.ssh.auth import NoKeyError, agent_keys
 from etcd_cluster.ssh.identity_file import CERTIFICATE
 from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.ssh.openssh import Destination, short_path
@@ -145,5 +145,5 @@ async def _has_agent_keys(agent: str | None) -> bool:
     try:
         async with agent_keys(agent):
             return True
-    except NoAccessError:
+    except NoKeyError:
         return False

@@ -24,22 +24,17 @@ from etcd_cluster.project.init.identities import LoginKey
 from etcd_cluster.project.init.members import Keys, SurveyedHost, SurveyedJump, parse_description
 from etcd_cluster.project.init.passwords import valid_password
 from etcd_cluster.project.init.terminal import ask_secret
-from etcd_cluster.ssh.failure_kinds import FailureKind
-from etcd_cluster.ssh.no_shell import (
-    NEEDS_PASSWORD,
-    PasswordNeededError,
-    WrongPasswordError,
-    no_shell_reason,
-)
+from etcd_cluster.ssh.dial import REJECTED
+from etcd_cluster.ssh.errors import Stage
+from etcd_cluster.ssh.no_shell import ALLOW_SUDO, PasswordNeededError, WrongPasswordError
 from etcd_cluster.ssh.openssh import Destination, resolve_destination
 from etcd_cluster.ssh.script import Script
-from etcd_cluster.ssh.sudo import wrong_password_text
+from etcd_cluster.ssh.sudo import wrong_password_advice
 from etcd_cluster.state.desired import SshAccess
 
 SECONDS = 30.0  # for one script
 
-REJECTIONS = (FailureKind.REJECTED, FailureKind.REJECTED_WITH_CAUSE)
-KEY_FAILURES = (*REJECTIONS, FailureKind.UNUSABLE_KEY)
+
 type Work[T] = Callable[[FirstConnections, Destination], Awaitable[T]]
 
 
@@ -194,9 +189,11 @@ class Survey:
             results |= done
             for host, error in failed.items():
                 # Keep an earlier, more specific reason, such as an expired certificate.
-                if host not in failures or error.kind != FailureKind.REJECTED:
+                if host not in failures or not error.failure or error.failure.problem != REJECTED:
                     failures[host] = error
-            again = [host for host in failed if failed[host].kind in KEY_FAILURES]
+            again = [
+                host for host in failed if _is_refused_at(failed[host], Stage.KEY, Stage.LOGIN)
+            ]
             untried = {host: untried[host] for host in again if untried[host]}
         return results, {host: failures[host] for host in failures if host not in results}
 
@@ -205,10 +202,10 @@ class Survey:
         if not failures:
             return
         lines = [
-            f"{host.typed} (user {host.user} at {host.place}): {_for_init(error, host.user)}."
+            f"{host.typed} (user {host.user} at {host.place}): {_for_init(error)}."
             for host, error in failures.items()
         ]
-        if rejecting := [host for host in failures if failures[host].kind in REJECTIONS]:
+        if rejecting := [host for host in failures if _is_refused_at(failures[host], Stage.LOGIN)]:
             names = dict.fromkeys(key.name for host in rejecting for key in self.candidates[host])
             lines.append(
                 f"These keys were tried: {', '.join(names)}. Name another user with USER@HOST, or "
@@ -225,14 +222,19 @@ def _destination_like(like: Destination, address: str) -> Destination:
     return replace(host, jump=like.jump, proxy_command=like.proxy_command)
 
 
-def _for_init(error: UnreachableError, user: str) -> str:
+def _for_init(error: UnreachableError) -> str:
     """Return the cause of a failed login, with a fix that works before a stack exists."""
-    if isinstance(error, PasswordNeededError):
-        problem = NEEDS_PASSWORD.format("give the password with --sudo-password-file FILE")
-        return no_shell_reason(user, error.output, problem)
-    if isinstance(error, WrongPasswordError):
-        return wrong_password_text(user, "Give the right password", error.file)
-    return error.reason
+    if isinstance(error, PasswordNeededError) and error.failure:
+        advice = ALLOW_SUDO.format("give the password with --sudo-password-file FILE")
+    elif isinstance(error, WrongPasswordError) and error.failure:
+        advice = wrong_password_advice("Give the right password", error.file)
+    else:
+        return error.reason
+    return replace(error.failure, advice=advice).text(error.name)
+
+
+def _is_refused_at(error: UnreachableError, *stages: Stage) -> bool:
+    return error.refused and error.failure is not None and error.failure.stage in stages
 
 
 def _connection_name(host: Destination) -> str:

@@ -114,10 +114,7 @@ async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") ->
                     print_progress(line)
                 return backups
             problems[name] = result.cause
-        except UnreachableError as error:
-            problem = "no access to the host" if error.refused else "the host is unreachable"
-            problems[name] = f"{problem}: {error.reason}"
-        except ScriptError as error:
+        except (UnreachableError, ScriptError) as error:
             problems[name] = error.detail
         except ValidationError:
             problems[name] = "bin/list printed no valid list"

@@ -12,7 +12,8 @@ from etcd_cluster.advice.health_issue import Cause, HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.cluster import observe, received_mebibytes
+from etcd_cluster.observe.cluster import observe
+from etcd_cluster.observe.reception import Reception
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.ssh.interface import Hosts
@@ -61,13 +62,16 @@ async def wait_for_member(
     before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
     own_host = with_only(desired, [name])
     observations: list[Observation] = []
+    reception = Reception(name, hosts)
 
     async def find_issues() -> tuple[HealthIssue, ...]:
         observation = await observe(own_host, hosts)
         observations.append(observation)
         healthy_urls = await read_healthy_urls(observation, desired, hosts)
         issues = awaited_issues(name, observation, desired, healthy_urls, before, awaited=awaited)
-        return await _with_data_size(name, issues, hosts) if name in observation.reached else issues
+        if name not in observation.reached:
+            return issues
+        return await _with_data_size(name, issues, reception)
 
     # Each stage has its own timeout: booting, installing the files, and joining.
     await wait_until(find_issues, hosts, desired.limits, "step", limit_per_issue=True)
@@ -161,12 +165,12 @@ def _member_list_issues(
 
 
 async def _with_data_size(
-    name: str, issues: tuple[HealthIssue, ...], hosts: Hosts
+    name: str, issues: tuple[HealthIssue, ...], reception: Reception
 ) -> tuple[HealthIssue, ...]:
     """Append the received data size to this member's issue, so that progress resets the timeout."""
     if all(issue.member != name for issue in issues):
         return issues
-    size = f"; {await received_mebibytes(name, hosts)} MiB of data"
+    size = f"; {await reception.read_progress()}"
 
     def with_size(issue: HealthIssue) -> HealthIssue:
         if issue.member != name:

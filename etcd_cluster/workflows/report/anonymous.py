@@ -20,7 +20,7 @@ PATTERNS = (
     ("ssh-key", re.compile(r"(\b(?:ssh|ecdsa)-[\w-]+ )(AAAA[\w+/=]+)()")),
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
-    ("text", re.compile(r"(proxy\s+command\s[^(]*\(output:\s)(.*)(\))")),
+    ("text", re.compile(r"((?:proxy\s+command|SSH\s+login)\s[^(]*\(output:\s)(.*)(\))")),
     # The run that has locked a host: its user, machine and stack.
     ("text", re.compile(r"(' of )(.+?, stack \S*)(, process \d)")),
     # A backup store.

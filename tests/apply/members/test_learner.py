@@ -1,9 +1,10 @@
 """A learner becomes a voter when it has received all data, however long this takes."""
 
+import re
+
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError, ScriptError
-from etcd_cluster.apply.members.learner import progress_text
 from etcd_cluster.ssh.script import Script
 from tests.helpers.runs import grown, run
 from tests.helpers.world import World, world
@@ -37,19 +38,16 @@ def test_a_learner_that_receives_data_for_longer_than_the_limit_becomes_a_voter(
     run(place)
     assert place.healthy("m4")
     assert not place.learners
-    assert "waiting: m4: 300 MiB received" in capsys.readouterr().err
+    assert re.search(r"waiting: m4: 300 MiB received at 2\d\.\d\d MiB/s", capsys.readouterr().err)
 
 
 def test_a_learner_that_receives_no_more_data_is_reported_after_the_limit() -> None:
     place = slow({0: 0, 5: 700, 90: 800})
-    with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: 700 MiB received\. This did"):
+    with pytest.raises(
+        NotHealthyError, match=r"m4 cannot be promoted to a voter: 700 MiB received at [\d.]+ MiB/s\. This did"
+    ):
         run(place)
     assert place.now < 30
-
-
-def test_the_progress_never_has_more_than_the_whole() -> None:
-    assert progress_text("16", 500) == "16 of 500 MiB received"
-    assert progress_text("16", 0) == "16 MiB received"
 
 
 def test_a_learner_that_crashes_is_reported_before_the_limit() -> None:

@@ -3,13 +3,12 @@
 import asyncio
 from pathlib import Path
 
-import asyncssh
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.shell import library
-from etcd_cluster.ssh.auth import failure_reason
+from etcd_cluster.ssh.dial import OTHER_HOST_KEY
 from etcd_cluster.ssh.script import CHANGED, Script
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.uninstall import failed_parts_warnings
@@ -311,9 +310,7 @@ def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(
 
 
 def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
-    failing(
-        UnreachableError("m1", failure_reason(asyncssh.HostKeyNotVerifiable("not trusted")), has_other_host_key=True)
-    )
+    failing(UnreachableError("m1", OTHER_HOST_KEY, has_other_host_key=True))
     said = capsys.readouterr().err
     assert "has another SSH host key now" in said
     assert not [word for word in ("systemctl", "delete", "/opt/etcd") if word in said]

@@ -85,11 +85,11 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
         running.stdin.close()
         output(terminal, "Ctrl-C quits", 4)
         running.send_signal(signal.SIGINT)
-        last = remaining_output(terminal).partition(CLOSE)[2]
+        last = " ".join(remaining_output(terminal).partition(CLOSE)[2].split())
         assert running.wait(20) == 0
         assert server.logins == 1
-    assert "m1: the host cannot be checked: the script 'observe' failed: no etcd" in last
-    assert "m2: the host is unreachable: Connection refused" in last
+    assert "m1: the host cannot be checked: the script 'observe' failed (exit code 1): no etcd" in last
+    assert "m2: the host is unreachable: the TCP connection failed: Connection refused" in last
 
 
 def test_without_a_terminal_the_error_names_the_command_for_scripts() -> None:

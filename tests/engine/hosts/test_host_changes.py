@@ -136,7 +136,9 @@ def remove_a_member_after_a_run_with_a_wrong_key(cluster: Stack, machines: Machi
     wrong = asyncssh.generate_private_key("ssh-ed25519").export_private_key().decode()
     cluster.secret("ssh.private_key", wrong)
     previewed = cluster.pulumi("preview")
-    assert re.search(r"test was not checked: m1(, m\d)*: the host rejects the SSH user or key", previewed)
+    assert re.search(
+        r"test was not checked: m1(, m\d)*: the SSH login failed: the host rejects the SSH user or key", previewed
+    )
     assert "no cluster yet" not in previewed
     refused = cluster.run("up", "--yes", "--skip-preview")
     assert refused.code != 0

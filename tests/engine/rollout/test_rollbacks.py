@@ -167,4 +167,4 @@ def test_an_unreachable_host_is_reported_with_the_time_limit(cluster: Breakable,
     code, output = cluster.converge(wanted | {"limits": {"connect": 3}})
     lab("run", "nft", "delete table inet deaf")
     assert code == 3, output
-    assert "m3: no answer to SSH within 3 s" in output
+    assert "m3: the TCP connection failed: no answer to SSH within 3 s" in output

@@ -135,7 +135,7 @@ def test_a_wrong_password_is_tried_once_by_all_runs_together(server: Server) -> 
 
 
 def test_a_user_that_sudoers_does_not_have_is_not_told_to_correct_the_password(server: Server) -> None:
-    with pytest.raises(UnreachableError, match="outsider cannot use sudo: allow all commands in sudoers"):
+    with pytest.raises(UnreachableError, match=r"outsider cannot use sudo .* Allow all commands in sudoers"):
         user_of(server.login("outsider", sudo_password=PASSWORD))
 
 
@@ -155,10 +155,13 @@ def test_a_file_and_a_script_pass_a_proxy_command_two_jump_hosts_and_sudo(server
 @pytest.mark.parametrize(
     ("command", "cause"),
     [
-        ("no-such-proxy %h", "no access .+ proxy command cannot start.+no-such-proxy: not found"),
+        (
+            "no-such-proxy %h",
+            "no access .+ proxy command failed on this machine: it cannot start.+no-such-proxy: not found",
+        ),
         (
             "sh -c 'echo token of %r expired >&2; exit 1'",
-            "proxy command exited before the login .+token of root expired",
+            "proxy command failed .+ exited before the login .+token of root expired",
         ),
     ],
 )
@@ -169,7 +172,7 @@ def test_a_proxy_command_that_fails_is_named_with_its_output(server: Server, com
 
 def test_a_proxy_command_that_hangs_is_named_and_ended(server: Server, tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(connections, "ATTEMPT", 1.0)
-    with pytest.raises(UnreachableError, match="no answer through the proxy command within 1 s"):
+    with pytest.raises(UnreachableError, match=r"proxy command failed .* no answer through it within 1 s"):
         user_of(server.login(proxy_command="trap '' HUP; flock ~/running sleep 120"), observe=1)
     subprocess.run(["flock", "--wait", "30", tmp_path / "running", "true"], check=True)
 
@@ -199,7 +202,7 @@ def test_a_full_agent_signs_for_the_identity_file(server: Server, ssh_folder: Pa
 def test_a_script_that_dies_is_not_an_unreachable_host(server: Server, tmp_path, monkeypatch, death, code) -> None:
     (tmp_path / "dying.sh").write_text(f"echo ready\nread -r _ <&3 || true\necho last words >&2\n{death}\n")
     monkeypatch.setattr(script, "FOLDER", tmp_path)
-    error = rf"dying failed on the host \(exit code {code}\): last words"
+    error = rf"the script 'dying' failed \(exit code {code}\): last words"
 
     async def use() -> None:
         async with connected(server.login()) as hosts:
@@ -265,7 +268,7 @@ def test_init_asks_for_the_password_of_sudo_only_in_a_terminal(server: Server, s
     answers = iter(["mistyped", PASSWORD])
     monkeypatch.setattr(survey, "is_terminal", lambda: True)
     monkeypatch.setattr(survey, "ask_secret", lambda _: next(answers))
-    with pytest.raises(OperationError, match=r"does not accept the password of asked\. Give the right"):
+    with pytest.raises(OperationError, match=r"does not accept the password of asked .*\. Give the right"):
         surveyed(server, ssh_folder, "User asked")
     assert surveyed(server, ssh_folder, "User asked").sudo_password.get_secret_value() == PASSWORD
     assert server.wrong_passwords == 1

@@ -59,7 +59,7 @@ def test_a_member_without_quorum_makes_no_backup_but_reports_the_one_of_another_
     for arguments in ((), ("now",)):
         done = host.run("backup", *arguments)
         assert done.returncode == 1
-        assert done.stderr.startswith("m1 cannot make a backup, because it has no quorum")
+        assert done.stderr.startswith("m1 cannot make a backup, because a read of etcd failed: context deadline")
     assert not host.calls("backup")
     assert host.state()["backup"] | {"time": ""} == {
         "time": "",

@@ -165,7 +165,7 @@ def test_other_members_join_without_the_reminder() -> None:
             Fault("no_space_for_restore", {"needed": "2", "path": "/my data", "free": "1"}),
             (FreeSpace(member="m1", path="/my data"), AGAIN),
         ),
-        ("rescue_snapshot", Fault("data_damaged", {"member": "m1"}), (AGAIN,)),
+        ("rescue_snapshot", Fault("unreadable_copy", {"member": "m1", "output": "EOF"}), (AGAIN,)),
     ],
 )
 def test_the_advice_of_a_script_becomes_a_fix(script: str, fault: Fault, actions: tuple[object, ...]) -> None:

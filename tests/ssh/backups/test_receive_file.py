@@ -10,8 +10,8 @@ from typing import IO
 
 import pytest
 
+from etcd_cluster.advice.faults import with_sentences
 from etcd_cluster.ssh.script import BEGUN, Script
-from etcd_cluster.ssh.session import error_text
 from tests.helpers.directory import Place
 
 PARTS = [bytes(range(256)) * 4096, b"the second part", b"the last one"]
@@ -75,7 +75,7 @@ def test_a_file_with_another_checksum_is_refused(place: Place) -> None:
         stream(script.stdout).readline()
         send(script, PARTS[0])
         assert send(script, b"") == ""
-        assert "etcd.db did not arrive on this host as it was sent" in error_text(stream(script.stderr).read())
+        assert "etcd.db did not arrive on this host as it was sent" in with_sentences(stream(script.stderr).read())
         assert script.wait() == 66
     assert not files(place)
 
@@ -96,6 +96,6 @@ def test_no_part_stays_if_the_connection_ends(place: Place, end: str) -> None:
 def test_a_file_that_is_too_large_is_refused_before_it_is_sent(place: Place) -> None:
     with receiving(place, SIZE=str(1 << 60)) as script:
         assert stream(script.stdout).read() == ""
-        assert f"a restore needs {9 << 38} MiB in {place.root}/restore, but only " in error_text(
+        assert f"a restore needs {9 << 38} MiB in {place.root}/restore, but only " in with_sentences(
             stream(script.stderr).read()
         )

@@ -145,7 +145,7 @@ def test_root_changes_no_file_to_which_the_sandbox_leaves_a_link(place: Place, t
     other.write_text("of another program")
     program(place, "unshare", "#!/bin/bash\n")
     program(place, "systemd-run", f"#!/bin/bash\nln -sf {other} {place.root}/data/rescue/member/snap/db\n")
-    assert rescue(place).stderr.startswith("the data of m1 is damaged")
+    assert rescue(place).stderr.startswith("the database of m1 cannot be read: ")
     assert other.read_text() == "of another program"
 
 

@@ -79,7 +79,9 @@ def test_a_first_delivery_that_fails_names_its_cause_and_keeps_the_files(node: N
 
 def test_an_owner_that_the_host_does_not_have_gets_no_file(node: Node) -> None:
     node.keys |= {"owner": "nobody-here"}
-    with pytest.raises(OperationError, match="this host has no user nobody-here"):
+    with pytest.raises(
+        OperationError, match=r"invalid (user|spec).*nobody-here.*\nthe files cannot be given to the user"
+    ):
         node.update()
     assert node.files == {}
 

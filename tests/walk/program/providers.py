@@ -80,7 +80,7 @@ def _run_on_host(run: Run, call: Call) -> str:
         raise OperationError(str(error))
     world, _, machine = hosts.host(name)
     if machine.read_only:
-        raise OperationError(f"{name}: install failed on the host: {NOT_WRITABLE}")
+        raise OperationError(f"{name}: the script 'install' failed: {NOT_WRITABLE}")
     run.change()
     install(machine, call.stdin, world.count())
     settle(world)

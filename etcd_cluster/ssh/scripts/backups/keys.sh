@@ -58,7 +58,7 @@ start_sandbox() { # AUTH_SWITCH
   until is_serving; do
     if ! kill -0 $! 2>/dev/null; then
       why=$(sed -E 's/.*"error": ?"([^"]*)".*/\1/' "$directory/output" | grep -vE '^\s|^[a-z./]+.*\(' | tail -n 1)
-      fault 66 sandbox_failed output="${why:-it was stopped, or needs more than half of the available memory}"
+      fault 66 sandbox_failed output="${why:-it exited without a message. Its limit is half of the available memory}"
     fi
     sleep 0.1
   done

@@ -76,14 +76,13 @@ run_copy() {
 save() {
   # The database of a member that was stopped is a snapshot without its last 32 bytes, the checksum.
   # `etcdctl snapshot save` would need a user if the cluster has authentication.
-  local sum snap
+  local sum snap why
   open_directory snap "$(realpath "$ROOT/data")/${copy##*/}/member/snap"
   mv -T "$snap/db" "$file.new"
   # The user etcd could have left a link, and root would change the file that it leads to.
-  if [[ -L "$file.new" ]] ||
-    ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
-    fault 66 data_damaged member="$NAME"
-  fi
+  [[ ! -L "$file.new" ]] || fault 66 unreadable_copy member="$NAME" output="it is a symbolic link"
+  why=$("$ROOT/current/bin/etcdutl" snapshot status "$file.new" 2>&1) ||
+    fault 66 unreadable_copy member="$NAME" output="${why##*$'\n'}"
   sum=$(sha256_of "$file.new")
   # shellcheck disable=SC2001  # two characters at a time
   printf %b "$(sed 's/../\\x&/g' <<<"$sum")" >>"$file.new"
@@ -97,7 +96,7 @@ lock
 state=$(systemctl show -p ActiveState --value etcd.service)
 [[ "$state" != active ]] || fault 65 etcd_may_serve member="$NAME"
 has_data || fault 65 no_data path="$ROOT/data"
-unshare --net true 2>/dev/null || fault 66 no_namespaces member="$NAME"
+unshare --net true || fault 66 no_namespaces member="$NAME"
 trap clean EXIT
 clean # after a run that was killed
 umask 077

@@ -14,7 +14,7 @@ prepare_files() {
     text=TEXT_$((index++))
     printf %s "${!text}" >"$name"
     chmod "$mode" "$name"
-    chown "$OWNER" "$name" 2>/dev/null || fault 66 no_owner user="$OWNER"
+    chown "$OWNER" "$name" || fault 66 chown_failed user="$OWNER"
     sync_files "$name"
   done < <(printf %s "$WRITE")
 }

@@ -255,6 +255,7 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   # systemd does not say which dependency.
   [[ "$latest" != *"Dependency failed"* ]] || latest+=$'\n'$(print_failed_dependencies)
   report journal "$latest"
+  [[ ! "$unit" =~ Job=[0-9] ]] || report jobs "$(exec systemctl list-jobs --no-legend --full)"
   # etcd logs this every few seconds while it waits for quorum.
   if [[ "$process" != 0 && "$latest" == *"failed to publish local member"* ]]; then report_own_members; fi
   [[ "$unit" == *NRestarts=0* && "$unit" == *Result=success* ]] || report file_sets "$(print_file_sets | sort -rn)"

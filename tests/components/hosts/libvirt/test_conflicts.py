@@ -66,7 +66,7 @@ def test_a_guest_that_hangs_is_powered_off(virsh: Path, monkeypatch: pytest.Monk
 
 def test_a_failed_list_does_not_mean_that_the_domain_is_absent(virsh: Path) -> None:
     virsh.with_name("virsh.blind").touch()
-    with pytest.raises(HypervisorError, match="did not list its domains"):
+    with pytest.raises(HypervisorError, match="listing the domains failed"):
         asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", refuse_stop))
 
 
@@ -77,7 +77,7 @@ def test_warnings_of_virsh_are_not_read_as_part_of_the_domain(virsh: Path) -> No
 
 def test_a_domain_that_cannot_be_removed_is_an_error_with_the_reason(virsh: Path) -> None:
     virsh.with_name("virsh.refuses").touch()
-    with pytest.raises(HypervisorError, match=r"qemu:///system did not remove the domain c-m1: (.|\n)*it is busy"):
+    with pytest.raises(HypervisorError, match=r"removing the domain c-m1 failed on qemu:///system: (.|\n)*it is busy"):
         asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", refuse_stop))
 
 
