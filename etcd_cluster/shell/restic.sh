@@ -133,11 +133,13 @@ unmounted_store() { # prints an error if the store is a directory that would be 
   echo "$directory is not on a mounted file system"
 }
 
-ssh_error() { # restic can end before it has passed on the error of ssh
+# restic can end before it has passed on the error of ssh. An SFTP server prints nothing before the
+# first request, so any standard output is a message of the store's login.
+ssh_error() {
   local command
   store_options
   read -r -a command <<<"${OPTIONS[-1]#sftp.command=}"
-  { timeout 20 "${command[@]}" </dev/null 2>&1 >/dev/null || true; } | last_error
+  { timeout 20 "${command[@]}" </dev/null 2>&1 || true; } | last_error
 }
 
 # Prints why the store cannot be used. Returns 0 if it can, 2 if it has no repository, otherwise 1.

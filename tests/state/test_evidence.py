@@ -14,6 +14,7 @@ from etcd_cluster.observe import wait
 from etcd_cluster.observe.parse import shorten_journal_line
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.planner import plan, plan_early_joins
+from etcd_cluster.plan.preview.preview import preview
 from etcd_cluster.plan.questions import can_repairs_bring_quorum
 from etcd_cluster.plan.repetition import repeated_step_error
 from etcd_cluster.plan.steps import Refusal, RepairOwner, Start, WaitHealthy
@@ -252,6 +253,6 @@ def test_a_voter_that_never_started_needs_no_restore_if_the_others_are_enough() 
 
 def test_the_unit_that_holds_back_the_start_is_named() -> None:
     unit = copy_with(STOPPED, has_job=True, busy_units=("wait-for-vpn.service",))
-    [issue, *_] = health_issues(changed(HEALTHY, "m2", **SILENT, unit=unit), DESIRED)
-    assert "systemd is busy with wait-for-vpn.service" in issue.message
-    assert "systemctl status -- wait-for-vpn.service" in str(issue.fix[0])
+    seen = changed(HEALTHY, "m2", **SILENT, unit=unit)
+    assert "systemd is busy with wait-for-vpn.service" in health_issues(seen, DESIRED)[0].message
+    assert "systemctl status -- wait-for-vpn.service" in preview(seen, DESIRED).advice

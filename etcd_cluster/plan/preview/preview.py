@@ -297,7 +297,10 @@ def _issues_for_a_person(
     faulty = {
         host.name
         for host in observation.hosts
-        if known_cause(host, observation) or host.is_failing or is_stalled(host)
+        if known_cause(host, observation)
+        or host.is_failing
+        or is_stalled(host)
+        or host.unit.is_queued
     }
     faulty.difference_update(replaced)
     return [

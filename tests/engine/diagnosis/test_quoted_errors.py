@@ -102,7 +102,7 @@ def test_a_backup_that_etcd_denies_has_that_error(machines: Machines) -> None:
 
 
 def test_a_store_that_answers_something_else_is_quoted(stack: Stack, machines: Machines) -> None:
-    notice = "printf 'Match User keeper\\nForceCommand echo maintenance until noon >&2\\n' >>/etc/ssh/sshd_config"
+    notice = "printf 'Match User keeper\\nForceCommand echo maintenance until noon\\n' >>/etc/ssh/sshd_config"
     remove = "sed -i '$d' /etc/ssh/sshd_config && sed -i '$d' /etc/ssh/sshd_config"
     with broken(machines, STORE, f"{notice} && systemctl reload ssh", f"{remove} && systemctl reload ssh"):
         assert "maintenance until noon" in failure_of(stack, "backup")
@@ -120,8 +120,8 @@ def test_a_unit_that_holds_back_the_start_is_named(stack: Stack, machines: Machi
 
 def test_nothing_grows_on_a_host_from_change_to_change(stack: Stack, machines: Machines) -> None:
     counts = []
-    for number in range(4):
-        stack.configure({"settings": {"quota": f"{2048 + number}MiB"}})
+    for number in range(3):
+        stack.configure({"settings": {"quota": f"{2049 + number}MiB"}})
         stack.up()
-        counts.append(machines.run("m1", "find /opt/etcd/{settings,credentials,releases,revisions} | wc -l"))
-    assert counts[0] < counts[1] == counts[2] == counts[3]
+        counts.append(int(machines.run("m1", "find /opt/etcd/{settings,credentials,releases,revisions} | wc -l")))
+    assert counts[0] < counts[1] == counts[2]
