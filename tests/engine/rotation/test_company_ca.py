@@ -163,6 +163,38 @@ def test_clients_work_in_every_phase_of_a_rotation_with_pathlen_0(site: Site) ->
 
 
 @pytest.mark.soak
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_the_revert_of_a_revocation_that_failed_at_a_client_does_not_bring_the_stolen_key_back(site: Site) -> None:
+    check = "test ! -e /root/only.crt || cmp ca.crt /root/only.crt"
+    app = {"hosts": {"m1": None}, "directory": "/etc/app", "check": check, "timeout": "2s"}
+    site.stack.configure({"clients": {"app": app}})
+    site.stack.failed_up()
+    site.sign(1)
+    site.stack.up()
+    stolen = shutil.copytree(site.files, site.folder / "stolen") / "client.crt"
+    assert site.errors(stolen, site.root.file) == {}
+
+    def is_stolen_key_refused() -> bool:
+        files = ("--insecure", "--cert", stolen, "--key", stolen.with_suffix(".key"))
+        site.machines.run("m1", "systemctl is-active etcd")
+        return run(*CURL, *files, f"https://{site.addresses['m1']}:2379/health").returncode != 0
+
+    assert not is_stolen_key_refused()
+    site.machines.run("m1", "cp /etc/app/ca.crt /root/only.crt")
+    site.stack.configure({"certificates": {"authority": {"generation": 2, "revoke_former": "now"}}})
+    assert "app on m1" in site.stack.failed_up()
+    assert is_stolen_key_refused()
+
+    site.machines.run("m1", "rm /root/only.crt")
+    site.configure(1)
+    assert "certificates.authority.generation 2" in site.stack.failed_up()
+    site.configure(2)
+    for _ in range(2):
+        site.stack.run("up", "--yes")
+        assert is_stolen_key_refused()
+
+
+@pytest.mark.soak
 def test_expired_cas_that_are_signed_again_keep_the_data_and_are_reported_until_they_are_out_of_use(site: Site) -> None:
     site.stack.failed_up()
     site.sign_for(timedelta(minutes=3))

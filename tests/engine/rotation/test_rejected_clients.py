@@ -10,6 +10,7 @@ from tests.engine.helpers.stack import Stack
 
 @pytest.mark.soak
 def test_clients_that_members_reject_are_named_by_status_and_before_a_change(stack: Stack, machines: Machines) -> None:
+    stack.set_key("certificates.leaf.validity", "365d")
     stack.up()
     m1, m2 = (machine["address"] for machine in machines.machines[:2])
     machines.run("m1", "openssl req -x509 -newkey rsa:2048 -nodes -keyout /root/x.key -out /root/x.crt -subj /CN=x")
