@@ -85,8 +85,10 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
 
 def _may_be_forwarded_port(error: UnreachableError, desired: Desired) -> bool:
     """Return whether a port may have answered that also does so if the host behind it is gone."""
-    is_verified = error.failure is not None and error.failure.stage == Stage.LOGIN
-    return not (is_verified or desired.target(error.name).is_reached_directly)
+    failure = error.failure
+    if failure and (failure.stage == Stage.LOGIN or failure.machine != error.name):
+        return False  # its host key has identified the host, or the host was not tried
+    return not desired.target(error.name).is_reached_directly
 
 
 def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:

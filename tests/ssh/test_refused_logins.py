@@ -9,15 +9,18 @@ import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.advice.failure import Failure
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.observe.cluster import observe
 from etcd_cluster.ssh.attempts import DROPS, Attempts
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.errors import SshError, Stage
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
+from etcd_cluster.state.unreachable import has_only_lost_hosts
 from etcd_cluster.workflows.members.vacate import uninstall_etcd
 from tests.helpers.desired_states import desired
 from tests.helpers.ssh_shell import serve
-from tests.ssh.servers import HOST, LOOPBACK, USER, private, public
+from tests.ssh.servers import HOST, LOOPBACK, USER, private, public, target
 
 SCRIPT = Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"})  # fails after the login
 PENALTY, ACTIVE = 5, 15  # seconds, of sshd: for each refused login, and the sum from which it closes connections
@@ -62,8 +65,8 @@ def ask(sshd: Sshd, use: Callable[[Connections], object], *, patience: float = 0
                 host_key=public(HOST),
                 private_key=private(USER),
             )
-            target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x", data_volume=is_vm)
-            async with Connections((target,), DesiredLimits(), patience=patience) as hosts:
+            member = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x", data_volume=is_vm)
+            async with Connections((member,), DesiredLimits(), patience=patience) as hosts:
                 await use(hosts)  # type: ignore[misc]
 
     asyncio.run(run())
@@ -126,3 +129,18 @@ def test_connections_that_a_busy_sshd_drops_are_repeated_but_not_for_ever() -> N
     sshd = Sshd(refuses=0)
     ask(sshd, fails(UnreachableError, "the host closed the connection", times=3))
     assert sshd.connections == DROPS
+
+
+def test_hosts_behind_a_jump_host_that_closes_connections_are_not_given_up() -> None:
+    async def run() -> None:
+        async with await asyncio.start_server(lambda _, writer: writer.close(), LOOPBACK, 0) as closing:
+            jump = target("jump", closing.sockets[0].getsockname()[1]).host
+            [member] = desired(1).members
+            behind = copy_with(member, host=copy_with(target("m1", 1).host, jump=jump))
+            cluster = copy_with(desired(1), members=(behind,))
+            async with Connections(cluster.members, cluster.limits, patience=0) as hosts:
+                seen = await observe(cluster, hosts)
+        assert seen.unreachable_text.startswith(f"m1: the SSH handshake failed on the jump host {LOOPBACK}")
+        assert not has_only_lost_hosts(seen)
+
+    asyncio.run(run())
