@@ -52,7 +52,8 @@ def measure(size: int) -> Iterator[CommandFigures]:
     clients = {f"app{one}": {"access": {"write": [f"/app{one}/"]}} for one in range(size)}
     with made("bclients", 3) as machines:
         config = machines.config("clients", authentication=True, clients=clients)
-        with stack_on(machines, "clients", config) as stack:
+        # A destroy would take as long as the first run.
+        with stack_on(machines, "clients", config, Stack.forget) as stack:
             for command, process in commands(stack):
                 began = time.monotonic()
                 with Peak(process.pid) as peak:

@@ -6,7 +6,7 @@ import sys
 
 import asyncssh
 
-from etcd_cluster.ssh.auth import connect_options, login_keys
+from etcd_cluster.ssh.auth import host_key_options, login_keys
 from etcd_cluster.stack import export
 
 
@@ -14,7 +14,9 @@ async def _output(member: str, command: str, stack: str = "") -> str:
     access = export.read_desired(stack or os.environ["STACK"]).target(member).host
     async with (
         login_keys(access) as offered,
-        asyncssh.connect(**connect_options(access), client_keys=offered) as connection,
+        asyncssh.connect(
+            access.address, username=access.user, client_keys=offered, config=None, **host_key_options(access)
+        ) as connection,
     ):
         return str((await connection.run(command, check=True)).stdout)
 
