@@ -182,8 +182,9 @@ class ScriptError(OperationError):
         command: str = "",
     ) -> None:
         failure = Failure(name, f"the script '{script}'", output=stderr, code=code, command=command)
-        super().__init__(f"{name}: {failure.text(name)}", *(fault.fix(name) if fault else ()))
-        self.detail = problem_with_fix(failure.text(name), self.fix)  # without the name
+        failed = failure.text(name)
+        super().__init__(f"{name}: {failed}", *(fault.fix(name) if fault else ()))
+        self.detail = problem_with_fix(failed, self.fix)  # without the name
         self.reason = problem_with_fix(failure.evidence, self.fix)  # nor the script
         self.name = name
         self.script = script

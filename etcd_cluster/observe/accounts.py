@@ -32,7 +32,7 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 
 WRONG_LOGIN = "authentication failed"
 NO_PASSWORD = "for no password user"  # noqa: S105  in that error
-FEW = 24  # users and roles. etcdctl reads so many in the second that one connection takes
+FEW = 24  # users and roles. For so few, etcdctl is faster than one connection
 UNREAD = "\nunread "
 
 

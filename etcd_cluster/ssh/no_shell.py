@@ -47,16 +47,13 @@ def no_shell_error(name: str, user: str, output: str, code: int | None = None) -
         advice = ALLOW_SUDO.format("set the secret ssh.sudo_password")
         failure = Failure(name, Stage.SHELL, problem, output, advice=advice)
         return PasswordNeededError(name, failure, refused=True)
-    failure = Failure(name, Stage.SHELL, output=output, code=code)
-    for pattern, problem, advice in CAUSES:
-        if re.search(pattern, output):
-            failure = Failure(
-                name, Stage.SHELL, f"the user {user} {problem}", output, advice=advice
-            )
-            break
+    failure = known_failure(name, user, output) or Failure(name, Stage.SHELL, "", output, code)
     return UnreachableError(name, failure, refused=True)
 
 
-def has_known_cause(output: str) -> bool:
-    """Return whether the output of sudo shows another cause than a wrong password."""
-    return any(re.search(pattern, output) for pattern, *_ in CAUSES)
+def known_failure(name: str, user: str, output: str) -> Failure | None:
+    """Return the failure with its cause, if `output` matches one of CAUSES."""
+    for pattern, problem, advice in CAUSES:
+        if re.search(pattern, output):
+            return Failure(name, Stage.SHELL, f"the user {user} {problem}", output, advice=advice)
+    return None

@@ -14,8 +14,8 @@ from etcd_cluster.advice.errors import InvalidInputError, OperationError, Refusa
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.common.text_layout import sentence
 from etcd_cluster.local.packages import install_advice
+from etcd_cluster.state.desired import SSH_PORT
 
-SSH_PORT = 22
 MOST_JUMPS = 8
 SECONDS = 30  # ssh runs the commands of `Match exec`
 DESTINATION = re.compile(

@@ -18,7 +18,7 @@ from etcd_cluster.advice.failure import THIS_MACHINE, Failure
 from etcd_cluster.local.state_home import state_home, try_flock
 from etcd_cluster.ssh.errors import Stage
 from etcd_cluster.ssh.library import asyncssh
-from etcd_cluster.ssh.no_shell import WrongPasswordError, has_known_cause, no_shell_error
+from etcd_cluster.ssh.no_shell import WrongPasswordError, known_failure, no_shell_error
 from etcd_cluster.state.desired import SshAccess
 
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
@@ -59,7 +59,7 @@ async def start_root_shell(
             return process
         if process.returncode is None and not printed.endswith((PROMPT, EXPIRED)):
             raise ConnectionError("the connection was lost while sudo ran")
-        if has_known_cause(printed) or not (has_asked or was_refused):
+        if known_failure(name, access.user, printed) or not (has_asked or was_refused):
             raise no_shell_error(name, access.user, printed)
         if has_asked:
             file.truncate(0)

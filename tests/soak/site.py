@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from tests.engine.helpers.stack import PROJECT, Stack, kill_tree
+from tests.engine.helpers.stack import CRASH, PROJECT, Stack, kill_tree
 from tests.soak.client import Client
 from tests.soak.findings import FindingError
 from tests.soak.hosts import Hosts, contents
@@ -114,7 +114,7 @@ class Site:
         self.last = done = self._run(command, kill_at)
         self.say(f"    $ {' '.join(command)}: {'killed' if done.code is None else f'exit {done.code}'}", done.text)
         self._remember(done)
-        if "Traceback (most recent" in done.text or "stopped with an unexpected error" in done.text:
+        if "Traceback (most recent" in done.text or CRASH in done.text:
             raise FindingError("a command printed a traceback")
         if done.changed_nothing and (changed := before.items() ^ contents(places).items()):
             raise FindingError(f"law 1: a refusal changed {', '.join(sorted(dict(changed)))}")

@@ -10,7 +10,8 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.project.init import software
 from etcd_cluster.project.init.members import Keys
 from etcd_cluster.project.init.request import InitRequest
-from etcd_cluster.ssh.openssh import SSH_PORT, Destination, resolve_destination
+from etcd_cluster.ssh.openssh import Destination, resolve_destination
+from etcd_cluster.state.desired import SSH_PORT
 
 
 def backup_store(request: InitRequest) -> str:

@@ -12,7 +12,8 @@ from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.config.addresses import Subnet
 from etcd_cluster.config.rules.names import is_member_name
 from etcd_cluster.etcd.members import MOST_MEMBERS
-from etcd_cluster.ssh.openssh import SSH_PORT, Destination, with_tokens
+from etcd_cluster.ssh.openssh import Destination, with_tokens
+from etcd_cluster.state.desired import SSH_PORT
 
 RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as in release file names
 # Interfaces of containers, VMs and Kubernetes. Other hosts cannot reach their addresses.

@@ -17,8 +17,8 @@ from etcd_cluster.project.init.folder import ProjectFolder
 from etcd_cluster.project.init.loopback import BYPASS_PROXY
 from etcd_cluster.project.init.members import Keys
 from etcd_cluster.project.init.proposal import StackProposal
-from etcd_cluster.ssh.openssh import SSH_PORT
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE
+from etcd_cluster.state.desired import SSH_PORT
 
 STORE_LOGINS = {  # what the credentials file must contain, by kind of store
     "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",

@@ -4,14 +4,13 @@ import base64
 import json
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.members import wait_until
-from tests.engine.helpers.sftp_store import CREATE_USER, STORE
+from tests.engine.helpers.sftp_store import CREATE_USER, REPOSITORY, STORE, stack_with_store
 from tests.engine.helpers.stack import PROJECT, Stack
 from tests.helpers.wrapping import one_line
 
@@ -20,7 +19,6 @@ pytestmark = pytest.mark.soak
 MEMBERS = ("m1", "m2", "m3")
 ETCDCTL = "/opt/etcd/current/settings/etcdctl"
 READ_ONLY_USR = "mount --rbind /usr /usr && mount -o remount,bind,ro /usr"
-REPOSITORY = "/home/keeper/etcd"
 PAUSE = "/run/systemd/system/etcd.service.d"
 UNITS = "/etc/systemd/system"
 
@@ -36,14 +34,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    *members, store = machines.machines
-    backup = {
-        "store": f"sftp:keeper@{store['address']}:{REPOSITORY}",
-        "host_key": store["host_key"],
-        "restic": {"archive": ".cache/restic-14/restic.deb"},
-    }
-    config = replace(machines, machines=tuple(members)).config("test", backup=backup)
-    stack = Stack("waysback", tmp_path_factory.mktemp("waysback"), config)
+    stack = stack_with_store("waysback", tmp_path_factory.mktemp("waysback"), machines)
     stack.secret("ssh.private_key", machines.key)
     stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
     assert re.search(f"m3: /usr/local/bin is read-only.*\\s+Where .* use {ETCDCTL}", stack.up())

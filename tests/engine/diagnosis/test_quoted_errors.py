@@ -3,18 +3,16 @@
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 
 import pytest
 
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.helpers.sftp_store import CREATE_USER, STORE
+from tests.engine.helpers.sftp_store import CREATE_USER, STORE, stack_with_store
 from tests.engine.helpers.stack import Stack
 from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
-REPOSITORY = "/home/keeper/etcd"
 COMMANDS = (("restart", "m1"), ("defrag",), ("backup", "m1"))
 
 
@@ -52,18 +50,11 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    *members, store = machines.machines
-    backup = {
-        "store": f"sftp:keeper@{store['address']}:{REPOSITORY}",
-        "host_key": store["host_key"],
-        "restic": {"archive": ".cache/restic-14/restic.deb"},
-    }
-    config = replace(machines, machines=tuple(members)).config("test", backup=backup)
-    stack = Stack("quoted", tmp_path_factory.mktemp("quoted"), config)
+    stack = stack_with_store("quoted", tmp_path_factory.mktemp("quoted"), machines)
     stack.secret("ssh.private_key", machines.key.replace("\n", " \r"))
     stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper").replace("\n", "\r"))
     stack.up()
-    for member in members:
+    for member in machines.machines[:-1]:
         machines.run(member["name"], "systemctl stop etcd-backup.timer etcd-backup")
     yield stack
     stack.forget()
